@@ -167,7 +167,7 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     notes.put('b', 'theirs', { timestamp: '2030-01-01T00:00:00Z' });
     await page.fill('#new-value', 'mine');
     await press(card(page), 'Save');
-    await card(page).getByText('Someone else changed this key').waitFor();
+    await card(page).getByText('This key has changed while').waitFor();
     assert.equal(text('b'), 'theirs');
     await press(card(page), 'Cancel');
     await card(page).locator('pre').getByText('theirs').waitFor();
@@ -227,7 +227,7 @@ test('an editor reports that the node responds again, and keeps its text', { ski
   await card(page).getByText('The node is not responding').waitFor();
 
   await page.unroute('**');
-  await card(page).getByText('It is responding now').waitFor();
+  await card(page).getByText('The node is responding now').waitFor();
   await press(card(page), 'Save');
   await card(page).locator('pre').getByText('draft').waitFor();
 });

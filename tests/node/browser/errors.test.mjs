@@ -56,6 +56,7 @@ async function fake(t, routes = {}) {
       items: blobs.filter(({ hash }) => url.searchParams.get('hashes')?.includes(hash) ?? true), next: null } }),
     [`GET /api/v1/files/${byte(1)}`]: { json: { ...blobs[0], holders: [] } },
     [`GET /api/v1/blobs/${byte(1)}/ticket`]: { json: { ticket: `blob${'abc2'.repeat(40)}` } },
+    ...Object.fromEntries(blobs.map(({ hash }) => [`GET /api/v1/blobs/${hash}/status`, { json: { names: [] } }])),
     'GET /api/v1/transfers': { json: { items: transfers, next: null } },
     'GET /api/v1/events': (request, response) => {
       const stream = eventStream(response);

@@ -8,6 +8,7 @@ import { cellsOf, freedText, isProtected, isSignedChannel, latestOf, nextVersion
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
+import { problem } from '../lib/fake_node.mjs';
 import { compress, contentOf, digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
@@ -279,7 +280,7 @@ test('the page Images', { skip: missing }, async (t) => {
     assert.equal(await target(), '5');
 
     // A node without the route offers the lower versions.
-    await page.route('**/image-history/*', (request) => request.fulfill({ status: 404, json: {} }));
+    await page.route('**/image-history/*', (request) => request.fulfill(problem(404, 'route_not_found', 'no such route')));
     await page.reload();
     assert.equal(await open(), '1');
     await confirm('Roll back');

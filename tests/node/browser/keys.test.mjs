@@ -69,7 +69,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await page.waitForURL(/shared$/);
     await put('shared', 'theirs');
     await shows('theirs');
-    await untilDisabled(button('Save'), /Someone else changed this key/);
+    await untilDisabled(button('Save'), /This key has changed while/);
     assert.equal(await page.inputValue('#new-value'), 'mine');
     await press('Overwrite it');
     await shows('mine');
@@ -80,7 +80,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await press('Delete…');
     await put('shared', 'later');
     await press('Delete', dialog);
-    await dialog.getByText('so it was not deleted').waitFor();
+    await dialog.getByText('The key has changed or was deleted').waitFor();
     await refusedOnce(412);
     await press('Cancel', dialog);
     await shows('later');

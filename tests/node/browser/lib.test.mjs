@@ -23,6 +23,7 @@ import { daysText, hoursText, isSetAtRunTime, parseSpeed, settingText, speedText
   from '../../../web/src/lib/limits.js';
 import { isSystemEvent, titleOf, withEvent, withPeerNames } from '../../../web/src/lib/names.js';
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
+import { checksumOf } from '../../../web/src/lib/checksum.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
 import { isSuperseded } from '../../../web/src/lib/failures.js';
@@ -484,4 +485,17 @@ test('every event type of the daemon has a formatter', () => {
   assert.deepEqual(Object.keys(eventTexts).sort(), [...types, 'reset'].sort());
   const applied = { news: 'applied', name: 'site', revision: 2, node: nodeId(1) };
   assert.equal(eventTexts.config(applied, () => 'atlas'), 'site: revision 2 applied on atlas');
+});
+
+test('files that differ in one or two bits have different checksums', async () => {
+  const size = 27;
+  const checksums = [];
+  for (let i = 0; i < 8 * size; i++) {
+    for (let j = i; j < 8 * size; j++) {
+      const bytes = new Uint8Array(size);
+      for (const bit of [i, j]) bytes[bit >> 3] |= 1 << (bit & 7);
+      checksums.push(await checksumOf(size, async () => bytes.buffer));
+    }
+  }
+  assert.equal(new Set(checksums).size, checksums.length);
 });

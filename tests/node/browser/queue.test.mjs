@@ -115,7 +115,7 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     }]);
     await b.api('PUT', '/schedules', { json: { items: [] } });
     await form.getByRole('button', { name: 'Add' }).click();
-    await page.locator('.notice.error', { hasText: 'Someone else changed it' }).waitFor();
+    await page.locator('.notice.error', { hasText: 'It has changed in the meantime' }).waitFor();
     await page.getByText('The schedule is empty').waitFor();
   });
 

@@ -10,6 +10,7 @@ import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, ove
   from '../lib/browser.mjs';
 import { addMember, startCluster, startWithSecret } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
+import { problem } from '../lib/fake_node.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -107,7 +108,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await dialog.getByText('This revision was rolled back.').waitFor();
     await publish('fourth');
     await confirm('Roll back');
-    await page.getByText('Someone else changed it first').waitFor();
+    await page.getByText('The configuration has a newer revision').waitFor();
     assert.equal((await atlas.api('GET', '/configs/nginx', { headers })).revision, 4);
   });
 
@@ -159,8 +160,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     assertCalm(reader);
 
     // A node waits a minute for content before it gives this response.
-    await reader.route('**/content?*', (request) => request.fulfill({ status: 503,
-      json: { code: 'config_unavailable', title: 'The content is unavailable' } }), { times: 1 });
+    await reader.route('**/content?*', (request) => request.fulfill(problem(503, 'config_unavailable', 'no source')), { times: 1 });
     await reader.goto(atlas.url('/#/configurations/site-motd/diff/1'));
     await reader.getByText('Check that a node with this data is online.').waitFor();
     await button('Try again', reader).click();

@@ -491,7 +491,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     it.version++;
     it.schedule = schedule().slice(1);
     await press(page, 'Add');
-    await page.locator('.notice.error', { hasText: 'Someone else changed it' }).waitFor();
+    await page.locator('.notice.error', { hasText: 'It has changed in the meantime' }).waitFor();
     await until('the new one is shown', async () =>
       (await page.locator('.schedule-entry').count()) === 1);
     assert.deepEqual(it.schedule, schedule().slice(1));

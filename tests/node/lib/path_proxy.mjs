@@ -5,11 +5,19 @@ import { createServer, request } from 'node:http';
 
 import { serve } from './server.mjs';
 
-/** Gives the address of the node behind it: "http://127.0.0.1:PORT/firn/". */
-export async function pathProxy(t, node, path = '/firn/') {
+/**
+ * Gives the address of the node behind it: "http://127.0.0.1:PORT/firn/". If `intercept` returns
+ * { status, json } for a request, the proxy reads that request and responds itself.
+ */
+export async function pathProxy(t, node, path = '/firn/', intercept = () => null) {
   const server = createServer((req, res) => {
     if (!req.url.startsWith(path)) {
       res.writeHead(404).end();
+      return;
+    }
+    const own = intercept(req);
+    if (own) {
+      req.resume().on('end', () => res.writeHead(own.status).end(JSON.stringify(own.json)));
       return;
     }
     const out = request(node.url(req.url.slice(path.length - 1)),

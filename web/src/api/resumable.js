@@ -1,7 +1,9 @@
 // Uploads one file as a blob or an image. A large file is sent as a resumable upload (tus 1.0), which
 // continues after a broken connection, and when the same file is added again after the page was closed.
-import { asProblem, call, send, stopped, upload } from './client.js';
+import { checksumOf } from '../lib/checksum.js';
+import { asProblem, call, foreign, hint, isGatewayError, readPart, send, stopped, unconfirmed, upload } from './client.js';
 import { routes } from './routes.js';
+/** @import { Problem } from './client.js' */
 /** @import { Query } from './routes.js' */
 
 // Over TLS, Chromium does not read a refusal if the node closes the connection during the body. It sends the
@@ -12,43 +14,38 @@ const stallMs = 60_000; // without progress; then the connection is presumed dea
 const mostStalls = 5; // consecutive attempts that reach the node, but store at most the probe
 const tus = { 'Tus-Resumable': '1.0.0' };
 
-/** A proxy, or a node that forwards, reports a broken connection as 502, 503 or 504.
- * @type {(problem: { code: string, status: number }) => boolean} */
-const isTransient = ({ code, status }) =>
-  ['unreachable', 'cancelled', 'upload_conflict'].includes(code) || (status > 501 && status < 505);
+/** A node that forwards reports a broken connection as 502, 503 or 504. @param {Problem} problem */
+const isTransient = (problem) => ['unreachable', 'cancelled', 'upload_conflict'].includes(problem.code) ||
+  isGatewayError(problem) || (problem.status > 501 && problem.status < 505);
 
-/** The upload is kept after a full disk, a timeout, a rate limit or an expired login.
- * @type {(problem: { status: number }) => boolean} */
-const isFinal = ({ status }) => status < 500 && ![401, 408, 429].includes(status);
+/** Only the node's own refusal ends an upload, and not for a full disk, a timeout, a rate limit or an expired login.
+ * @param {Problem} problem */
+const isFinal = ({ isFromNode, status }) => isFromNode && status < 500 && ![401, 408, 429].includes(status);
 
-/** An older node or a proxy does not support tus, or the node has too many unfinished uploads.
- * @type {(problem: { code: string, status: number }) => boolean} */
-const needsPlainUpload = ({ code, status }) => ['', 'too_many_uploads'].includes(code) || [400, 404, 405].includes(status);
+/** An older node or a proxy does not support tus, or the node has too many unfinished uploads. @param {Problem} problem */
+const needsPlainUpload = ({ code, status }) =>
+  code === 'too_many_uploads' || (code === 'foreign' ? [400, 403, 404, 405, 501] : [400, 404, 405]).includes(status);
 
 const stalled = () => asProblem({ message: 'The node responds, but each attempt to send the file fails.',
   hint: 'Check the free space on the node, and the limits of any proxy. The upload resumes when you try again.' });
 
-/** @typedef {(bytes: number, isInterrupted?: boolean) => void} OnProgress */
+/** @typedef {'Reading' | 'Reconnecting'} Pause why no bytes are being sent */
+/** @typedef {(bytes: number, pause?: Pause) => void} OnProgress */
 /** @typedef {ReturnType<typeof upload>} Running */
 
 /** The stamps of this page's running uploads. @type {Set<string>} */
 const runningStamps = new Set();
 
-/**
- * A stamp identifies the file of an unfinished upload. Different files can have the same name, size and time,
- * so the stamp includes the path within a folder, and no two running uploads share a stamp.
- * @type {(creation: string, file: File, path: string) => string}
- */
-function reserveStamp(creation, file, path) {
-  let stamp = `${creation} ${file.size} ${file.lastModified}${path && ` ${path}`}`;
-  if (runningStamps.has(stamp)) stamp += ` ${Math.random()}`;
+/** Two running uploads of the same content would take the node's upload from each other. @param {string} wanted */
+function reserveStamp(wanted) {
+  const stamp = runningStamps.has(wanted) ? `${wanted} ${Math.random()}` : wanted;
   runningStamps.add(stamp);
   return stamp;
 }
 
-/** `path` is that of a file within a folder. @type {(query: Query, file: File, onProgress: OnProgress, path?: string) => Running} */
-export const uploadFile = (query, file, onProgress, path) => uploadTo('POST', routes.blobs(query),
-  routes.resumableUploads(), routes.resumableUploads(query), file, onProgress, path);
+/** @type {(query: Query, file: File, onProgress: OnProgress) => Running} */
+export const uploadFile = (query, file, onProgress) => uploadTo('POST', routes.blobs(query),
+  routes.resumableUploads(), routes.resumableUploads(query), file, onProgress);
 
 /** @type {(image: string, version: string, query: Query, file: File, onProgress: OnProgress) => Running} */
 export const uploadImage = (image, version, query, file, onProgress) =>
@@ -59,30 +56,43 @@ export const uploadImage = (image, version, query, file, onProgress) =>
  * `method` and `plain` form the request for a small file. A resumable upload is created at
  * `creation`, and is listed at `list`.
  * @type {(method: string, plain: string, list: ReturnType<typeof routes.resumableUploads>,
- *   creation: string, file: File, onProgress: OnProgress, path?: string) => Running}
+ *   creation: string, file: File, onProgress: OnProgress) => Running}
  */
-function uploadTo(method, plain, list, creation, file, onProgress, path = '') {
+function uploadTo(method, plain, list, creation, file, onProgress) {
   if (file.size < resumableMin) return upload(plain, file, onProgress, method);
-  const stamp = reserveStamp(creation, file, path);
-  const metadata = `stamp ${btoa(encodeURIComponent(stamp))}`;
+  let stamp = ''; // identifies the request and the content of an unfinished upload
   let address = '';
   let sent = 0;
   let stored = -Infinity; // the offset at which the previous attempt began
   let stalls = 0;
   let isNew = false; // the node has just accepted the upload's size
+  let mayBeStored = false; // the last byte may have reached the node
   let isAborted = false;
   let stop = () => {};
 
   async function open() {
+    // A browser reveals only the name, size and time of a file, and different files can have all three in common.
+    const checksum = await checksumOf(file.size, async (begin, end) => {
+      const part = await readPart(file, begin, end);
+      if (isAborted) throw stopped();
+      onProgress(0, 'Reading');
+      return part;
+    });
+    stamp = reserveStamp(`${creation} ${file.size} ${checksum}`);
+    const metadata = `stamp ${btoa(encodeURIComponent(stamp))}`;
     const { items } = await call('GET', list);
-    const earlier = items.find((one) => one.own && one.metadata === metadata);
-    isNew = !earlier;
-    const id = earlier?.id ??
-      (await send('POST', creation, undefined,
-        { ...tus, 'Upload-Length': `${file.size}`, 'Upload-Metadata': metadata }))
-        .headers.get('Location')?.split('/').pop();
+    let id = items.find((one) => one.own && one.metadata === metadata)?.id;
+    isNew = !id;
+    if (isNew) {
+      const { status, headers } = await send('POST', creation, undefined,
+        { ...tus, 'Upload-Length': `${file.size}`, 'Upload-Metadata': metadata });
+      id = /[0-9a-f]{32}$/.exec(headers.get('Location') ?? '')?.[0];
+      if (!id) throw foreign(status);
+    }
     address = `${list}/${id}`;
   }
+  /** @returns {Promise<Rest.ResumableUpload>} */
+  const readUpload = () => call('GET', address);
   /** @param {number} offset @param {number} end */
   async function sendPart(offset, end) {
     if (isAborted) throw stopped();
@@ -98,15 +108,19 @@ function uploadTo(method, plain, list, creation, file, onProgress, path = '') {
       { ...tus, 'Upload-Offset': `${offset}`, 'Content-Type': 'application/offset+octet-stream' });
     stop = part.abort;
     count(0);
-    await part.done.finally(() => clearTimeout(timer));
+    await part.done.finally(() => clearTimeout(timer)).catch((error) => {
+      mayBeStored ||= end === file.size && error.isUnconfirmed;
+      throw error;
+    });
+    mayBeStored = end === file.size;
   }
   async function attempt() {
     // A response to HEAD has no problem document, so GET supplies the error.
     const response = await send('HEAD', address, undefined, tus).catch(async (error) => {
-      await send('GET', address);
+      await readUpload();
       throw error;
     });
-    const offset = Number(response.headers.get('Upload-Offset'));
+    const offset = Number(response.headers.get('Upload-Offset') ?? (await readUpload()).offset);
     const probeEnd = isNew ? offset : Math.min(offset + probeBytes, file.size);
     stalls = offset - stored <= probeBytes ? stalls + 1 : 0;
     stored = offset;
@@ -114,7 +128,9 @@ function uploadTo(method, plain, list, creation, file, onProgress, path = '') {
     if (stalls >= mostStalls && offset < file.size) throw stalled();
     await sendPart(offset, probeEnd);
     await sendPart(probeEnd, file.size);
-    return (await (await send('GET', address)).json()).result;
+    const { result } = await readUpload();
+    if (!result) throw foreign(200);
+    return /** @type {Awaited<Running['done']>} */ (result);
   }
   async function run() {
     await open().catch((error) => {
@@ -132,11 +148,12 @@ function uploadTo(method, plain, list, creation, file, onProgress, path = '') {
       } catch (error) {
         const problem = asProblem(error);
         if (isAborted || !isTransient(problem)) {
-          if (address && (isAborted || (isFinal(problem) && stalls < mostStalls))) send('DELETE', address).catch(() => {});
-          throw isAborted ? stopped() : problem;
+          if (address && (isAborted || isFinal(problem))) hint(send('DELETE', address)); // it also expires
+          if (isAborted) throw stopped();
+          throw mayBeStored && !problem.isFromNode ? unconfirmed(problem) : problem;
         }
       }
-      onProgress(sent, true);
+      onProgress(sent, 'Reconnecting');
       await new Promise((resolve) => { setTimeout(resolve, pauseMs); });
     }
   }

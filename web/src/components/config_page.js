@@ -2,12 +2,11 @@
 import { html } from 'htm/preact';
 import { byUrgency, currentOf, followerTones, isSame, previousOf, progressOf, shownState, withStages } from '../lib/configs.js';
 import { count, signersText, size, visible } from '../lib/format.js';
-import { changedElsewhere } from '../lib/problems.js';
 import { pollMs } from '../lib/rollouts.js';
-import { call, callAll } from '../api/client.js';
+import { call, callAll, once } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
-import { useLoad } from '../state/loading.js';
+import { useHint, useLoad } from '../state/loading.js';
 import { go, hrefOf, route, say } from '../state/page.js';
 import { withTargets } from '../state/rollouts.js';
 import { ConfigDiff } from './config_diff.js';
@@ -50,8 +49,8 @@ const readRevisions = (name) => callAll((filter) => routes.configRevisions(name,
  * @type {(method: string, path: string, current: Rest.Revision, body?: unknown) => Promise<boolean>}
  */
 const changeIfCurrent = (method, path, current, body) =>
-  edit(call(method, path, body, { 'If-Match': `"${current.revision}"` })).then(() => true, (error) => {
-    if (error.status === 412) say('Nothing was changed', changedElsewhere);
+  edit(call(method, path, body, { ...once(), 'If-Match': `"${current.revision}"` })).then(() => true, (error) => {
+    if (error.code === 'precondition_failed') say('The configuration has a newer revision', 'Check it before you repeat the change.');
     else if (error.code === 'config_unreplicated') say('The revision was published', error.hint);
     else throw error;
     return false;
@@ -183,8 +182,8 @@ export function ConfigPage({ name }) {
   const [newest] = revisions;
   // A node before 0.5.0 has neither outcomes nor rollouts.
   const hasRollout = newest?.outcome === 'staged' || (newest?.outcome !== undefined && followers.some((it) => !it.once));
-  const [rollout] = useLoad(() => withTargets(hasRollout ? [{ name }] : []),
-    { on: configEvents, everyMs: pollMs, keys: [hasRollout] }).data ?? [];
+  const [rollout] = useHint(() => withTargets(hasRollout ? [{ name }] : []),
+    { on: configEvents, everyMs: pollMs, keys: [hasRollout] }) ?? [];
   const current = currentOf(revisions) ?? newest;
   const previous = previousOf(revisions);
   const [, view, ...numbers] = route.value.parts;

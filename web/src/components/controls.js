@@ -159,7 +159,7 @@ async function copyText(text) {
   try {
     await navigator.clipboard.writeText(text);
     return true;
-  } catch {
+  } catch { // eslint-disable-line no-restricted-syntax -- not a request
     return copyBySelection(text);
   }
 }
@@ -225,9 +225,9 @@ export const Bar = ({ percent, label, tone = '' }) => html`
 // ---- menu -------------------------------------------------------------------
 
 /**
- * `isOn` makes it a switch; `hasLine`: a line stands above it. `scope` and `why` are as for
- * Button.
- * @typedef {{ label: string, run: () => void, danger?: boolean, isOn?: boolean,
+ * `isOn` makes it a switch; `hasLine`: a line stands above it. `scope`, `why` and `doing`
+ * are as for Button.
+ * @typedef {{ label: string, run: () => unknown, doing?: string, danger?: boolean, isOn?: boolean,
  *   hasLine?: boolean, scope?: Rest.Scope, why?: string }} MenuItem
  */
 
@@ -289,11 +289,15 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
   /** @param {MenuItem} item */
   const reasonOf = ({ scope, why }) => (scope && whyNot(scope)) || why;
   /** @param {MenuItem} item */
-  const choose = (item) => {
+  const choose = async (item) => {
     if (reasonOf(item)) return;
     setOpen(false);
     button.current?.focus();
-    item.run();
+    try {
+      await item.run();
+    } catch (error) {
+      complain(error, item.doing ?? 'The action');
+    }
   };
 
   return html`
@@ -322,7 +326,7 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
  * @typedef {object} Question
  * @property {string} title
  * @property {unknown} body fields with a `name` form the answer; an element of the class `no-submit`
- *   removes the submit button
+ *   removes the submit button, and one of the class `not-ready` disables it
  * @property {string} [confirm] the label of the submit button; without it, there is only Close
  * @property {boolean} [danger]
  * @property {boolean} [isWide]
@@ -377,7 +381,7 @@ function OpenDialog({ q }) {
   /** @param {SubmitEvent & { currentTarget: HTMLFormElement }} event */
   const submit = async (event) => {
     event.preventDefault();
-    if (isBusy || !q.confirm || event.currentTarget.querySelector('.no-submit')) return;
+    if (isBusy || !q.confirm || event.currentTarget.querySelector('.no-submit, .not-ready')) return;
     const form = new FormData(event.currentTarget);
     const answer = Object.fromEntries([...form].map(([name, value]) => [name, String(value)]));
     setBusy(true);
@@ -386,7 +390,7 @@ function OpenDialog({ q }) {
       if (question.value === q) closeDialog(answer);
     } catch (failure) {
       if (question.value === q) setError(asProblem(failure));
-      else complain(failure, q.confirm); // the user has closed the dialog
+      else complain(failure, `“${q.confirm}”`); // the user has closed the dialog
     }
     setBusy(false);
   };

@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import { keyText, totalsOf } from '../lib/documents.js';
 import { ago, exact, milliseconds, numberText, shortHash, size, visible } from '../lib/format.js';
 import { shareText } from '../lib/share.js';
-import { changedElsewhere } from '../lib/problems.js';
+import { changedMeanwhile } from '../lib/problems.js';
 import { asProblem } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
@@ -265,7 +265,7 @@ async function changePolicy(value) {
     return true;
   } catch (error) {
     complain(asProblem(error).code === 'precondition_failed'
-      ? { message: changedElsewhere }
+      ? { message: changedMeanwhile }
       : error, 'Changing the policy');
     return false;
   }

@@ -167,7 +167,7 @@ const askToDiscard = () => confirmLoss({
   title: 'Discard your changes?', confirm: 'Discard', lost: 'Your changes to this key have not been saved.',
 });
 
-const overtaken = 'Someone else changed this key while you were editing.';
+const overtaken = 'This key has changed while you were editing.';
 
 /**
  * Writes `body` if the key still has `version`, or does not exist if there is no version. Resolves
@@ -201,8 +201,8 @@ export function ValueForm({ entry, value, prefix, why, onSave, onCancel, hasMore
     return () => { confirmDiscard.value = null; };
   }, [isChanged]);
   useEffect(() => {
-    if (!lostAt.value && error instanceof Problem && error.status === 0)
-      setError({ message: 'The node did not confirm your change.', hint: 'It is responding now, so you can save again.' });
+    if (!lostAt.value && error instanceof Problem && error.code === 'unreachable')
+      setError({ message: 'The node did not confirm your change.', hint: 'It may have been applied. The node is responding now, so you can save again.' });
   }, [lostAt.value]);
 
   /** @param {{ currentTarget: HTMLInputElement }} event */
@@ -218,7 +218,7 @@ export function ValueForm({ entry, value, prefix, why, onSave, onCancel, hasMore
     } catch (thrown) {
       const problem = asProblem(thrown);
       if (problem.code !== 'precondition_failed') setError(problem);
-      else setError(entry ? { message: overtaken, hint: 'Your change was not saved.' }
+      else setError(entry ? { message: overtaken, hint: 'Check its current value.' }
         : { message: 'This key already exists. Select it in the list.' });
     }
     return setBusy(false);

@@ -80,6 +80,13 @@ export function Pending({ of: { problem, reload }, what }) {
 }
 
 /**
+ * Keeps a dialog from being submitted until the data that its action depends on has loaded, and after a failure.
+ * @param {Parameters<typeof Pending>[0] & { of: { data: unknown } }} props
+ */
+export const Required = ({ of, what }) => (of.problem || !of.data) && html`
+  <div class=${`not-ready ${of.problem ? '' : 'offscreen'}`}><${Pending} of=${of} what=${what} /></div>`;
+
+/**
  * A table whose rows become blocks on a phone. The first column names the row. A column without
  * a title holds the row's buttons. `className` may be "num", or "extra" to hide it on a phone.
  * @template Row

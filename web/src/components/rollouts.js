@@ -12,7 +12,7 @@ import { readRules, rolloutEvents } from '../state/rollouts.js';
 import { ask, Badge, Bar, Button, confirmLoss, Field, Menu } from './controls.js';
 import { endPreload, pairsOf, rollBack } from './images/image_actions.js';
 import { word } from './images/image_add.js';
-import { Card, Table } from './page.js';
+import { Card, Pending, Table } from './page.js';
 import { HostCounts, Release } from './release.js';
 /** @import { Columns } from './lists.js' */
 
@@ -33,7 +33,7 @@ export const AddRollout = ({ name }) => html`
       <${Field} label="Channel" name="channel" ...${word} defaultValue="stable" />${whereField()}`,
     run: (it) => edit(call('PUT', routes.rollout({ name: it.name, channel: it.channel }),
       { where: parseLabels(it.where) }, { 'If-None-Match': '*' })).catch((error) => {
-      throw error.status === 412 ? new Error('This channel already has a rollout.') : error;
+      throw error.code === 'precondition_failed' ? new Error('This channel already has a rollout.') : error;
     }),
   })}>Add rollout<//>`;
 
@@ -43,7 +43,7 @@ const ruleMenu = (it) => html`<${Menu} label=${`More for the rollout of ${rollou
     title: `Rollout of ${rolloutName(it)}`, confirm: 'Save', body: whereField(it),
     run: ({ where }) => edit(call('PATCH', routes.rollout(it), { where: parseLabels(where) })),
   }) },
-  { label: it.background ? 'Run at full speed' : 'Run in the background', scope,
+  { label: it.background ? 'Run at full speed' : 'Run in the background', scope, doing: 'Changing the rollout',
     run: () => edit(call('PATCH', routes.rollout(it), { background: !it.background })) },
   ...it.preloading ? [{ label: 'End preload…', scope, run: () => endPreload(it) }] : [],
   { label: 'Remove…', scope, danger: true, run: () => confirmLoss({
@@ -67,11 +67,12 @@ export const rolloutBadges = (it) => (it.cut_off || it.confirmed === false
 function pauseButton(it) {
   const isStopped = it.paused || (it.staged && it.state === 'failed');
   return html`<${Button} kind="small" icon=${isStopped ? 'play' : 'pause'} scope=${it.channel ? scope : 'configs:publish'}
-    onClick=${() => edit(call('PATCH', routes.rollout(it), { paused: !isStopped }))}>${isStopped ? 'Resume' : 'Pause'}<//>`;
+    doing=${isStopped ? 'Resuming' : 'Pausing'} onClick=${() => edit(call('PATCH', routes.rollout(it), { paused: !isStopped }))}>${isStopped ? 'Resume' : 'Pause'}<//>`;
 }
 
 export function Rules() {
-  const { data } = useLoad(readRules, { on: rolloutEvents, everyMs: pollMs });
+  const loaded = useLoad(readRules, { on: rolloutEvents, everyMs: pollMs });
+  const { data } = loaded;
   /** @type {Columns<Rest.Rollout>} */
   const columns = [
     { title: 'Channel', cell: (it) => html`<a href=${hrefOf('images', it.name)}>${rolloutName(it)}</a>` },
@@ -83,7 +84,8 @@ export function Rules() {
   return html`
     <${Card} title="Rollouts" actions=${html`<${AddRollout} />`}>${data?.length
       ? html`<${Table} label="Rollouts" columns=${columns} rows=${data} keyOf=${rolloutName} />`
-      : html`<p class="muted">A rollout delivers a channel to all nodes with certain labels.</p>`}<//>`;
+      : loaded.problem ? html`<${Pending} of=${loaded} what="the rollouts" />`
+        : html`<p class="muted">A rollout delivers a channel to all nodes with certain labels.</p>`}<//>`;
 }
 
 // ---- the card ---------------------------------------------------------------

@@ -2,7 +2,7 @@
 // documents, configurations and services, then files on other nodes. The "/" key focuses it.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { call } from '../api/client.js';
+import { call, find, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
 import { holdsText, isEmptyFormer, titleOf } from '../lib/names.js';
@@ -20,29 +20,25 @@ const mostHits = 5; // of each kind
 const mostKeys = 200; // searched for a part of their name; the others match by their prefix
 const pauseMs = 200; // after the last keystroke
 
-/**
- * A list that fails to load is skipped; its own page shows the error.
- * @template Item
- * @param {Promise<{ items: Item[] }>} answer
- * @returns {Promise<Item[]>}
- */
-const items = (answer) => answer.then((it) => it.items, () => []);
-
-/**
- * The distinct names that contain `low`, in a list that released nodes lack.
- * @type {(list: (filter: Query) => Path<Page<{ name: string }>>, low: string) => Promise<string[]>}
- */
-async function namesIn(list, low) {
-  const all = isOlderNode() ? [] : await items(call('GET', list({ limit: 1000 })));
-  return [...new Set(all.map((it) => it.name))].filter((name) => name.toLowerCase().includes(low));
-}
-
 /** @param {string} text */
 const filesCalled = (text) => ({ q: text, limit: mostHits, sort: 'added', order: 'desc' });
 
-/** @type {(text: string) => Promise<Hit[]>} */
-async function find(text) {
+/** `isComplete` is false if a list has failed to load. @typedef {{ hits: Hit[], isComplete: boolean }} Found */
+
+/** @type {(text: string) => Promise<Found>} */
+async function searchHere(text) {
   const low = text.toLowerCase();
+  let isComplete = true;
+  /** @type {<Item>(request: Promise<{ items: Item[] }>) => Promise<Item[]>} */
+  const items = async (request) => {
+    const list = await hint(find(request, 'scope_missing', 'no_cluster', 'route_not_found'));
+    isComplete &&= list !== undefined;
+    return list?.items ?? [];
+  };
+  /** The distinct names that match, in a list that older nodes lack.
+   * @type {(list: (filter: Query) => Path<Page<{ name: string }>>) => Promise<string[]>} */
+  const namesIn = async (list) => [...new Set((isOlderNode() ? [] : await items(call('GET', list({ limit: 1000 })))).map((it) => it.name))]
+    .filter((name) => name.toLowerCase().includes(low));
   const hasKeys = node.value?.cluster?.state === 'member';
   const [machines, images, files, docs, configs, services, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
@@ -50,8 +46,8 @@ async function find(text) {
     items(call('GET', /** @type {typeof routes.files} */ (
       isOlderNode() ? routes.blobs : routes.files)(filesCalled(text)))),
     items(call('GET', routes.docs({ limit: 1000 }))),
-    namesIn(routes.knownConfigurations, low),
-    namesIn(routes.services, low),
+    namesIn(routes.knownConfigurations),
+    namesIn(routes.services),
     ...(hasKeys ? [{ prefix: text, limit: mostHits }, { limit: mostKeys }] : [])
       .map((filter) => items(call('GET', routes.kvList(filter)))),
   ]);
@@ -59,7 +55,7 @@ async function find(text) {
   const named = (list, page, kind) => list
     .filter((it) => it.name?.toLowerCase().includes(low) || (low.length > 5 && it.id.startsWith(low)))
     .map((it) => ({ href: hrefOf(page, it.id), kind, text: visible(it.name) || shortHash(it.id) }));
-  return [
+  const hits = [
     named(machines, 'nodes', 'Node'),
     [...new Set(images.map((it) => it.name))]
       .map((name) => ({ href: hrefOf('images', name), kind: 'Image', text: name })),
@@ -70,20 +66,20 @@ async function find(text) {
     named(docs.filter((it) => !isEmptyFormer(it)), 'docs', 'Document'),
     configs.map((name) => ({ href: hrefOf('configurations', name), kind: 'Configuration', text: name })),
     services.map((name) => ({ href: hrefOf('services', name), kind: 'Service', text: name })),
-  ].flatMap((hits) => hits.slice(0, mostHits));
+  ].flatMap((some) => some.slice(0, mostHits));
+  return { hits, isComplete };
 }
 
 /**
- * Files that exist only on other nodes. A hit leads to the list of files, which can fetch it.
- * @param {string} text
- * @param {Hit[]} here
- * @returns {Promise<Hit[]>}
+ * Adds the files that exist only on other nodes. Such a hit leads to the list of files, which can fetch it.
+ * @type {(text: string, here: Found) => Promise<Found>}
  */
-async function findElsewhere(text, here) {
-  const offers = await findOffers(text).then((it) => it.offers, () => []);
-  return offers.filter(({ hash }) => !here.some((hit) => hit.href === hrefOf('files', hash))).slice(0, mostHits)
+async function searchElsewhere(text, { hits, isComplete }) {
+  const found = await hint(findOffers(text));
+  const more = (found?.offers ?? []).filter(({ hash }) => !hits.some((hit) => hit.href === hrefOf('files', hash))).slice(0, mostHits)
     .map((it) => ({ href: hrefOf('files'), filter: text, text: titleOf(it),
       kind: `${it.kind === 'folder' ? 'Folder' : 'File'} on ${nodeName(it.holders[0])}` }));
+  return { hits: [...hits, ...more], isComplete: isComplete && Boolean(found) };
 }
 
 /** @type {(event: KeyboardEvent) => boolean} */
@@ -108,13 +104,14 @@ export function Search() {
   const box = useRef(/** @type {HTMLElement | null} */ (null));
   const last = useRef(0);
   const [text, setText] = useState('');
-  const [hits, setHits] = useState(/** @type {Hit[] | null} */ (null));
+  const [found, setFound] = useState(/** @type {Found | null} */ (null));
+  const hits = found?.hits;
   useSlash(box);
 
   const close = () => {
     last.current++;
     setText('');
-    setHits(null);
+    setFound(null);
   };
   /** @param {Pick<Hit, 'filter'>} hit */
   const follow = ({ filter }) => {
@@ -124,21 +121,22 @@ export function Search() {
   const type = withText((value) => {
     const mine = ++last.current;
     setText(value);
-    if (!value.trim()) setHits(null);
+    if (!value.trim()) setFound(null);
     else setTimeout(async () => {
       if (mine !== last.current) return;
-      const found = await find(value.trim());
-      if (mine === last.current) setHits(found.length ? found : null);
-      const more = await findElsewhere(value.trim(), found);
-      if (mine === last.current && (more.length || !found.length)) setHits([...found, ...more]);
+      const here = await searchHere(value.trim());
+      if (mine === last.current) setFound(here.hits.length ? here : null);
+      const all = await searchElsewhere(value.trim(), here);
+      if (mine === last.current && (all.hits.length > here.hits.length || !here.hits.length)) setFound(all);
     }, pauseMs);
   });
   /** Enter opens the first result. @param {Event} event */
   const submit = async (event) => {
     event.preventDefault();
     const mine = last.current;
-    const [first] = text.trim() ? await find(text.trim()) : [];
-    const hit = first ?? (text.trim() && (await findElsewhere(text.trim(), []))[0]);
+    if (!text.trim()) return;
+    const here = await searchHere(text.trim());
+    const [hit] = (here.hits.length ? here : await searchElsewhere(text.trim(), here)).hits;
     if (!hit || mine !== last.current) return;
     follow(hit);
     location.assign(hit.href);
@@ -160,7 +158,7 @@ export function Search() {
   /** @param {FocusEvent} event */
   const leave = (event) => {
     if (!(event.relatedTarget instanceof Node && box.current?.contains(event.relatedTarget)))
-      setHits(null);
+      setFound(null);
   };
 
   return html`
@@ -175,7 +173,8 @@ export function Search() {
             <li><a href=${hit.href} onClick=${() => follow(hit)}>
               <span class="find-text">${hit.text}</span>
               <span class="muted">${hit.kind}</span></a></li>`)}
-          ${!hits.length && html`<li class="muted">No matches.</li>`}
+          ${!found.isComplete ? html`<li class="muted">Some lists could not be searched.</li>`
+            : !hits.length && html`<li class="muted">No matches.</li>`}
           ${!hits.length && !mayListOthers() && html`
             <li class="muted">To find a file of another node, enter its complete name.</li>`}
           ${hits.filter((hit) => /^F\w+$/.test(hit.kind)).length >= mostHits && html`

@@ -2,12 +2,12 @@
 import { html } from 'htm/preact';
 import { quote } from '../lib/curl.js';
 import { isProtected } from '../lib/images.js';
-import { call } from '../api/client.js';
+import { call, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { Command } from './controls.js';
 
-/** An older node lacks the route. */
-export const readTrust = () => call('GET', routes.trust()).catch(() => null);
+/** Null if the node is older, or if the user may not read its publishers. The node then decides about a change. */
+export const readTrust = () => find(call('GET', routes.trust()), 'route_not_found', 'scope_missing');
 
 /** Whether this node rejects unsigned changes. @type {(kind: 'image' | 'config', name: string) => Promise<boolean>} */
 export const readIsProtected = async (kind, name) => isProtected((await readTrust())?.publishers ?? [], kind, name);

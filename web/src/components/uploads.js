@@ -88,7 +88,8 @@ const isSettling = (u) => u.state === 'running' && u.done >= u.size;
 
 /** @type {(upload: Upload) => string} */
 const stateText = (u) => {
-  if (u.isInterrupted) return 'Reconnecting';
+  if (u.pause) return u.pause;
+  if (u.problem?.isUnconfirmed) return 'Unconfirmed';
   if (isSettling(u)) return 'Storing';
   if (u.state === 'done' && !u.result?.created) return 'Already stored';
   return uploadWords[u.state];
@@ -98,7 +99,7 @@ const stateText = (u) => {
 const UploadRow = ({ u }) => html`
   <li class="upload" data-state=${u.state}>
     <div class="transfer-head">
-      <span class=${`state ${u.isInterrupted ? 'warn' : uploadTones[u.state] ?? ''}`}>${stateText(u)}</span>
+      <span class=${`state ${u.pause === 'Reconnecting' ? 'warn' : uploadTones[u.state] ?? ''}`}>${stateText(u)}</span>
       <span class="file-name">${visible(u.name)}</span>
       ${u.isFolder && html`<span class="muted">${u.count} files</span>`}
       <span class="spring"></span>

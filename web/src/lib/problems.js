@@ -24,7 +24,6 @@ const advice = {
   internal: 'Search the node’s log for the request id under Details.',
   invalid_address: 'Use the form id@ip:port.',
   kv_no_majority: 'Nothing was changed. Start the offline nodes.',
-  kv_unknown: 'The change may have been applied. Reload the page to check.',
   last_replica: 'Delete the image instead.',
   login_ends_here: 'Run “sudo firn dashboard” on this node and open the link.',
   no_cluster: 'Run “firn cluster new” to create one.',
@@ -64,5 +63,8 @@ export function describeProblem({ code, title, detail = '', request_id: id }) {
   };
 }
 
-/** For a list that was changed with a stale version (412), and has been loaded again. */
-export const changedElsewhere = 'Someone else changed it first. The current version is now shown.';
+/**
+ * For a list that was changed with a stale version, and has been loaded again. The earlier change can be
+ * the user's own, whose response was lost.
+ */
+export const changedMeanwhile = 'It has changed in the meantime. The current version is now shown.';

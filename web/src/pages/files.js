@@ -11,7 +11,7 @@ import {
 } from '../state/blobs.js';
 import { curl } from '../state/curl.js';
 import { usePaged } from '../state/lists.js';
-import { onEvents, useLoad } from '../state/loading.js';
+import { onEvents, useHint } from '../state/loading.js';
 import { machines, watchMachines } from '../state/nodes.js';
 import { isOlderNode, node, nodeProblem } from '../state/node.js';
 import { go, hrefOf, route } from '../state/page.js';
@@ -146,9 +146,9 @@ function useFiles() {
   useEffect(() => onEvents(['transfer'], ({ state }) => state === 'completed' && loaded.changed()), []);
   const hasHolders = (machines.value?.length ?? 0) > 1;
   const hashes = hasHolders ? loaded.data?.map((file) => file.hash).join() : '';
-  const held = useLoad(async () => (hashes
+  const held = useHint(async () => (hashes
     ? call('GET', routes.files({ hashes, holders: 'true' })) : null),
-  { on: ['edited'], everyMs: 15_000, keys: [hashes] }).data?.items;
+  { on: ['edited'], everyMs: 15_000, keys: [hashes] })?.items;
   const files = loaded.data?.map((file) =>
     ({ ...file, holders: held?.find((it) => it.hash === file.hash)?.holders }));
   return { loaded, files, hasHolders };

@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import {
   dayNames, days, limitText, parseSpeed, speedHint, speedText, whatText, whenText,
 } from '../lib/limits.js';
-import { changedElsewhere } from '../lib/problems.js';
+import { changedMeanwhile } from '../lib/problems.js';
 import { asProblem } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
@@ -245,7 +245,7 @@ async function changeSchedule(items, done) {
     return true;
   } catch (error) {
     complain(asProblem(error).code === 'precondition_failed'
-      ? { message: changedElsewhere }
+      ? { message: changedMeanwhile }
       : error, 'Changing the schedule');
     return false;
   }

@@ -7,7 +7,7 @@ import { machine } from '../lib/machine.js';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
-import { useLoad } from '../state/loading.js';
+import { useHint } from '../state/loading.js';
 import { whyNotForward } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
 import { isOlderNode, node } from '../state/node.js';
@@ -90,7 +90,7 @@ const askForName = () => ask({
 
 /** Where the lines of the shown node would survive it. */
 function Shipping() {
-  const { data } = useLoad(async () => (isOlderNode() ? null : call('GET', routes.logShipping())), { keys: [!node.value] });
+  const data = useHint(async () => (isOlderNode() ? null : call('GET', routes.logShipping())), { keys: [!node.value] });
   const name = visible(node.value?.name);
   return data && html`
     ${data.disk_error && html`<p class="note warn">${name} cannot write its log to disk: ${visible(data.disk_error)}.</p>`}

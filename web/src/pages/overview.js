@@ -7,7 +7,7 @@ import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
 import { eventLog, readEarlier } from '../state/events.js';
-import { useLoad } from '../state/loading.js';
+import { useHint } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
 import { isOlderNode, loadNode, node, nodeProblem, now, verdict, watchNode } from '../state/node.js';
@@ -49,15 +49,15 @@ const mostHappenings = 8;
 /** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[], configs: Rest.Configuration[], halted: Rest.Rollout[] }} props */
 function Happened({ files, images, configs, halted }) {
   useEffect(watchUploadsTo, []);
-  const earlier = useLoad(async () => (isOlderNode() ? [] : readEarlier('channel,rollout')),
-    { everyMs: 60_000, keys: [!node.value] }).data ?? [];
+  const earlier = useHint(async () => (isOlderNode() ? [] : readEarlier('channel,rollout')),
+    { everyMs: 60_000, keys: [!node.value] });
   // An offline node that the problems name needs no second line.
   const named = verdict.value?.problems.flatMap((it) => it.subjects.join(', ').split(', ')) ?? [];
   const list = happenings({
     transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [],
     peers: peers.value?.filter((it) => it.state === 'connected' || !named.includes(it.name ?? '')) ?? [],
     members: machines.value ?? [], blobs: files, images, configs, nameOf,
-    events: [...eventLog.value, ...earlier], halted,
+    events: [...eventLog.value, ...earlier ?? []], halted,
   }, mostHappenings);
   return html`
     <${Card} title="Recent events" className="events-card" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>
@@ -66,7 +66,7 @@ function Happened({ files, images, configs, halted }) {
           <li key=${it.key} class=${it.tone}>
             <span class="happened-text"><a href=${it.href}>${it.who}</a> ${it.text}</span>
             <span class="muted">${it.at ? ago(new Date(it.at).toISOString(), now.value) : 'earlier'}</span></li>`)}</ol>`
-        : html`<p class="muted">No events yet. Transfers, new files and node connections appear here.</p>`}
+        : html`<p class="muted">${earlier && 'No events yet. '}Transfers, new files and node connections appear here.</p>`}
     </${Card}>`;
 }
 
@@ -104,15 +104,15 @@ const readUnderWay = async (configs) => ranked(await withTargets([...configs, ..
 export function Overview() {
   for (const watch of [watchNode, watchStorage, watchMachines, watchPeers])
     useEffect(watch, []);
-  const { data: images } = useLoad(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
-  const { data: configs } = useLoad(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
+  const images = useHint(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
+  const configs = useHint(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
   const open = configs?.filter((it) => it.staged || /running|halted/.test(it.release?.state ?? '')) ?? [];
-  const underWay = useLoad(() => readUnderWay(open),
-    { on: rolloutEvents, everyMs: pollMs, keys: [open.map(rolloutName).join()] }).data ?? [];
+  const underWay = useHint(() => readUnderWay(open),
+    { on: rolloutEvents, everyMs: pollMs, keys: [open.map(rolloutName).join()] }) ?? [];
   const { few, toggle } = useFew(underWay, 3);
   // The card shows a halt, so the problems do not repeat it.
   const halts = few.filter((it) => stateOf(it) === 'halted');
-  const { data: files } = useLoad(readNewestFiles,
+  const files = useHint(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
   return html`

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
-import { call, callAll } from '../api/client.js';
+import { call, callAll, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import { edit } from '../state/lists.js';
@@ -22,8 +22,8 @@ const mostNodes = 8; // named in a row
 async function readServices() {
   const offers = await callAll(routes.services);
   const own = await Promise.all(offers.filter((it) => it.self && !whyNot('admin'))
-    .map((it) => call('GET', routes.service(it.name)).catch(() => []))); // its lease may have just ended
-  return { offers, own: own.flat() };
+    .map((it) => find(call('GET', routes.service(it.name)), 'service_not_found'))); // its lease may have just ended
+  return { offers, own: own.flatMap((it) => it ?? []) };
 }
 
 const register = () => ask({
@@ -37,7 +37,7 @@ const register = () => ask({
       isConsumer.value && ' This node is a consumer, so a call must name it.'}</p>`,
   async run({ name, address }) {
     await edit(call('PUT', routes.service(name), { address }, { 'If-None-Match': '*' })).catch((error) => {
-      throw error.status === 412 ? new Error(`This node already has a service named ${name}.`) : error;
+      throw error.code === 'precondition_failed' ? new Error(`This node already has a service named ${name}.`) : error;
     });
     say(`The service ${name} was registered`);
   },

@@ -1,7 +1,7 @@
 // curl commands that reach the node in the same way as this browser does. A command names the
 // variable FIRN_TOKEN; the secret of the session is in a cookie that scripts cannot read.
 import { computed, signal } from '@preact/signals';
-import { call } from '../api/client.js';
+import { call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curlCommand } from '../lib/curl.js';
 import { machine } from '../lib/machine.js';
@@ -14,7 +14,7 @@ import { remembered } from './page.js';
 const entrySession = signal(null);
 if (machine) {
   session.subscribe(async (shown) => {
-    if (shown) entrySession.value = await call('GET', routes.session()).catch(() => entrySession.value);
+    if (shown) entrySession.value = await hint(call('GET', routes.session())) ?? entrySession.value;
   });
 }
 

@@ -1,7 +1,7 @@
 // The documents of this node. Most of this is about the one document that the
 // address names: its numbers, keys, chosen value, policy and events.
 import { signal } from '@preact/signals';
-import { Problem, asProblem, call, callBytes, callVersion } from '../api/client.js';
+import { Problem, asProblem, call, callBytes, callVersion, find, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { isSameKey, keyBase64 } from '../lib/documents.js';
 import { pager, poll } from './loading.js';
@@ -73,13 +73,10 @@ const nodeOfAuthor = signal(new Map());
 /** Reads the names of authors. Without them the page shows ids. */
 export async function loadAuthors() {
   const [mine, state] = await Promise.all([
-    call('GET', routes.authors()).catch(() => ({ items: [] })),
-    call('GET', routes.docEntries('node-state', { limit: 1000 }))
-      .catch(() => ({ items: [] })),
-  ]);
-  ownAuthors.value = new Set(mine.items.map((a) => a.id));
+    hint(call('GET', routes.authors())), hint(call('GET', routes.docEntries('node-state', { limit: 1000 })))]);
+  ownAuthors.value = new Set(mine?.items.map((a) => a.id));
   const map = new Map();
-  for (const { author, key } of state.items) {
+  for (const { author, key } of state?.items ?? []) {
     const node = key?.split('/').find((s) => /^[0-9a-f]{64}$/.test(s));
     if (node) map.set(author, node);
   }
@@ -189,7 +186,7 @@ export async function loadPolicy() {
 
 /**
  * Replaces the policy. It fails when another client has changed it since it was
- * read; it is read again then.
+ * read. After any failure, it is read again.
  * @param {Rest.DocPolicy} value
  */
 export async function putPolicy(value) {
@@ -199,7 +196,7 @@ export async function putPolicy(value) {
     policyVersion = answer.version;
     policy.value = answer.json;
   } catch (error) {
-    if (asProblem(error).code === 'precondition_failed') await loadPolicy();
+    await loadPolicy();
     throw error;
   }
   docChanged();
@@ -255,9 +252,10 @@ async function loadVersions(entry) {
   const authors = new Set([entry.author ?? '', ...(keys.items.value ?? []).map((e) => e.author),
     ...ownAuthors.value, ...nodeOfAuthor.value.keys()]);
   const prefix = entry.key ?? '';
-  const found = !prefix ? [] : await Promise.all([...authors].filter(Boolean).slice(0, mostAuthors)
-    .map((author) => call('GET', routes.docEntries(route.value.id, { prefix, author, limit: 1 }))
-      .then((page) => page.items, () => [])));
+  // A part of the history would show an old value as the current one.
+  const found = !prefix ? [] : await hint(Promise.all([...authors].filter(Boolean).slice(0, mostAuthors)
+    .map(async (author) => (await find(call('GET', routes.docEntries(route.value.id, { prefix, author, limit: 1 })),
+      'author_not_found'))?.items ?? []))) ?? [];
   if (!isSameKey(chosenKey.value ?? {}, entry)) return;
   // The entries of an author include those of its auxiliary authors, so two requests can return the same one.
   const byAuthor = new Map(found.flat().filter((e) => isSameKey(e, entry)).map((e) => [e.author, e]));

@@ -6,7 +6,7 @@
 // have no locks on pages of plain HTTP from another host: there each visible tab listens.
 // A hidden tab receives nothing, and reloads its lists when it is shown again.
 import { computed, signal } from '@preact/signals';
-import { answers, call } from '../api/client.js';
+import { answers, call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { eventTypes } from '../lib/event_texts.js';
 import { machine } from '../lib/machine.js';
@@ -152,7 +152,8 @@ function connect(stop) {
   navigator.locks.request(shared, { signal: stop }, () => stop.aborted || new Promise((release) => {
     stop.addEventListener('abort', release);
     listen(stop);
-  })).catch(() => stop.aborted || listen(stop)); // a browser that blocks storage also refuses locks
+    // eslint-disable-next-line no-restricted-syntax -- a browser that blocks storage also refuses locks
+  })).catch(() => stop.aborted || listen(stop));
 }
 
 /** @param {OnEvent} onEvent */
@@ -248,12 +249,8 @@ export async function readEarlier(types) {
 export async function loadEarlier() {
   if (isLoaded) return;
   isLoaded = true;
-  try {
-    const past = await readEarlier();
-    const heard = new Set(eventLog.value.map((e) => e.id));
-    const old = past.filter((e) => !heard.has(e.id));
-    eventLog.value = [...eventLog.value, ...old].slice(0, mostEvents);
-  } catch {
-    isLoaded = false; // the state of the connection is shown in the header
-  }
+  const past = await hint(readEarlier()); // the header shows the state of the connection
+  isLoaded = Boolean(past);
+  const heard = new Set(eventLog.value.map((e) => e.id));
+  if (past) eventLog.value = [...eventLog.value, ...past.filter((e) => !heard.has(e.id))].slice(0, mostEvents);
 }

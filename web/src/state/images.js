@@ -1,17 +1,18 @@
 // The images that this browser uploads, and the imports that it has started. Both continue while
 // another page is shown.
 import { signal } from '@preact/signals';
-import { asProblem, call } from '../api/client.js';
+import { asProblem, call, hint } from '../api/client.js';
 import { uploadImage } from '../api/resumable.js';
 import { routes } from '../api/routes.js';
 import { refOf } from '../lib/images.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
+/** @import { Pause } from '../api/resumable.js' */
 
 /** @typedef {{ name: string, version: string, description?: string, replicas?: number | string,
  *   rules?: Pick<Rest.Placement, 'where' | 'spread'> }} NewImage */
 /** @typedef {{ image: NewImage, file: File, done: number, abort: () => void,
- *   isInterrupted?: boolean, problem?: Problem }} ImageUpload */
+ *   pause?: Pause, problem?: Problem }} ImageUpload */
 
 /** By "NAME:VERSION". @type {Signal<Record<string, ImageUpload>>} */
 export const imageUploads = signal({});
@@ -36,7 +37,11 @@ let turn = Promise.resolve();
  * request the placement of a version that it has just deleted.
  * @type {<Result>(work: () => Promise<Result>) => Promise<Result>}
  */
-export const inTurn = (work) => (turn = turn.then(work, work));
+export function inTurn(work) {
+  const result = turn.then(work);
+  turn = hint(result); // the caller gets the error
+  return result;
+}
 
 /** Stops an upload, or dismisses one that has failed. @param {string} ref */
 export function dropUpload(ref) {
@@ -54,11 +59,14 @@ export async function startUpload(image, file) {
     const upload = imageUploads.value[ref];
     if (upload?.abort === abort) imageUploads.value = { ...imageUploads.value, [ref]: { ...upload, ...values } };
   };
+  const place = async () => replicas && call('PUT', routes.placement(name, version), { replicas, ...rules }).catch((error) => {
+    throw Object.assign(error, { message: `${ref} was added, but its replicas are not confirmed. ${error.message}` });
+  });
   const { done, abort } = uploadImage(name, version, { description }, file,
-    (bytes, isInterrupted) => update({ done: bytes, isInterrupted }));
+    (bytes, pause) => update({ done: bytes, pause }));
   imageUploads.value = { ...imageUploads.value, [ref]: { image, file, done: 0, abort } };
   try {
-    await changeImages(done.then(() => (replicas ? call('PUT', routes.placement(name, version), { replicas, ...rules }) : null)));
+    await changeImages(done.then(place));
     dropUpload(ref);
   } catch (error) {
     update({ problem: asProblem(error) });

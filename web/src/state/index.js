@@ -1,5 +1,6 @@
 // Starts the state, and reads lists again that an event is about.
 import { effect } from '@preact/signals';
+import { onUnconfirmed } from '../api/client.js';
 import { machine } from '../lib/machine.js';
 import { visible } from '../lib/format.js';
 import { docsChanged } from './documents.js';
@@ -32,6 +33,11 @@ const blobEvents = new Set(['blob_added', 'blob_removed', 'blob_state', 'tag']);
 /** @type {OnEvent} */
 function onEvent(type, data, id) {
   logEvent(type, data, id);
+  reloadAfter(type, data);
+}
+
+/** @type {OnEvent} */
+function reloadAfter(type, data) {
   for (const listener of eventListeners) listener(type, data);
   if (type === 'transfer') transferChanged(data);
   else if (blobEvents.has(type)) storageChanged();
@@ -73,6 +79,7 @@ export function startState() {
   });
   loadAll();
   startEvents(onEvent);
+  onUnconfirmed(() => reloadAfter('reset', {}));
   // Why there is no contact with another node.
   effect(() => {
     if (machine && connection.value === 'lost') loadNode();

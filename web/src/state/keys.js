@@ -1,7 +1,7 @@
 // The consistent keys. They are read from the node's own copy, which is available without a
 // majority. Every write names the revision that it replaces, so a stale copy does no harm.
 import { signal } from '@preact/signals';
-import { call } from '../api/client.js';
+import { asProblem, call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { fromBase64 } from '../lib/documents.js';
 import { pager, useLoad } from './loading.js';
@@ -97,7 +97,7 @@ export async function putKey(key, body, { version, ttl }) {
   const { revision } = await call('PUT', routes.kvKey(key, { ttl }), body,
     version ? { 'If-Match': version } : { 'If-None-Match': '*' });
   for (let i = 0; i < 20; i++) {
-    const copy = await call('GET', routes.kvList({ prefix: key, limit: 1 })).catch(() => null);
+    const copy = await hint(call('GET', routes.kvList({ prefix: key, limit: 1 })));
     if (!copy || copy.revision >= revision) return;
     await new Promise((resolve) => { setTimeout(resolve, 100); });
   }
@@ -108,7 +108,7 @@ export async function deleteKey(item) {
   try {
     await call('DELETE', routes.kvKey(item.key), undefined, { 'If-Match': `"${item.revision}"` });
   } catch (error) {
-    if (Object(error).status !== 412) throw error;
-    throw new Error('The key has changed in the meantime, so it was not deleted.', { cause: error });
+    if (asProblem(error).code !== 'precondition_failed') throw error;
+    throw new Error('The key has changed or was deleted in the meantime. Cancel, and check its current state.', { cause: error });
   }
 }

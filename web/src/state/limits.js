@@ -27,7 +27,12 @@ export const watchLimits = polled.watch;
 
 /** @param {Rest.LimitsPatch} patch */
 export async function patchLimits(patch) {
-  limits.value = await call('PATCH', routes.limits(), patch);
+  try {
+    limits.value = await call('PATCH', routes.limits(), patch);
+  } catch (error) {
+    loadLimits();
+    throw error;
+  }
 }
 
 // ---- the schedule -----------------------------------------------------------
@@ -51,7 +56,7 @@ export async function loadSchedule() {
 
 /**
  * Replaces all entries. It fails when another client has changed them since they
- * were read; they are read again then.
+ * were read. After any failure, they are read again.
  * @param {Rest.ScheduleEntry[]} items
  */
 export async function putSchedule(items) {
@@ -61,7 +66,7 @@ export async function putSchedule(items) {
     version = answer.version;
     schedule.value = answer.json.items;
   } catch (error) {
-    if (asProblem(error).code === 'precondition_failed') await loadSchedule();
+    await loadSchedule();
     throw error;
   }
   loadLimits();

@@ -1,5 +1,6 @@
 // Hooks for lists that the user pages through and edits.
 import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { asProblem } from '../api/client.js';
 import { eventListeners, onEvents, pager, poll } from './loading.js';
 /** @import { Page } from '../api/routes.js' */
 
@@ -11,6 +12,20 @@ import { eventListeners, onEvents, pager, poll } from './loading.js';
 export const edit = (change) => change.finally(() => {
   for (const listener of eventListeners) listener('edited', null);
 });
+
+/**
+ * Changes one item after another. After a failure, the error says how many `were`, such as "deleted", before it.
+ * @type {<Item>(items: Item[], were: string, change: (item: Item) => Promise<unknown>) => Promise<void>}
+ */
+export async function changeEach(items, were, change) {
+  for (const [done, item] of items.entries()) {
+    await change(item).catch((error) => {
+      const problem = asProblem(error);
+      if (done) problem.message += ` Before that, ${done} of ${items.length} ${done > 1 ? 'were' : 'was'} ${were}.`;
+      throw problem;
+    });
+  }
+}
 
 /**
  * useLoad() for a list with a Pager. When one of `keys` changes, the list returns to its first

@@ -120,6 +120,14 @@ export function useLoad(read, { on = [], everyMs = 10_000, keys = [] } = {}) {
 }
 
 /**
+ * useLoad() for data that only decorates the page, like hint(). It is null until `read` has succeeded,
+ * and the caller must then claim nothing.
+ * @type {<Data>(read: () => Promise<Data>, options?: Parameters<typeof useLoad<Data>>[1]) => Data | null}
+ */
+// eslint-disable-next-line no-restricted-syntax
+export const useHint = (read, options) => useLoad(read, options).data;
+
+/**
  * @template Item
  * @typedef {ReturnType<typeof pager<Item>>} Pager
  */

@@ -1,7 +1,7 @@
 // The login of this browser. The node keeps the session by a cookie that scripts cannot
 // read, so the name of the user is remembered here. All tabs see when it changes.
 import { signal } from '@preact/signals';
-import { call, onLoggedOut } from '../api/client.js';
+import { call, hint, onLoggedOut } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { machine } from '../lib/machine.js';
 import { confirmDiscard } from './page.js';
@@ -53,7 +53,7 @@ let onResume = () => {};
 /** @returns {Promise<boolean>} */
 async function askForLogin() {
   // The page already reports lost contact. The next 401 response triggers another attempt.
-  const caller = await call('GET', routes.session()).catch(() => null);
+  const caller = await hint(call('GET', routes.session()));
   if (caller?.kind !== 'nobody') return false;
   rememberUser('');
   wantedLogin.value = caller;
@@ -82,7 +82,7 @@ function continueAs(name) {
 
 /** @param {{ user?: string, password: string, code?: string, new_password?: string }} fields */
 export async function logIn(fields) {
-  const { name = null } = await call('POST', routes.session(), fields);
+  const { name = null } = await call('POST', routes.session(), fields, {}, { isChange: Boolean(fields.code || fields.new_password) });
   rememberUser(name);
   if (wantedLogin.value) continueAs(name);
   else location.reload(); // the password was changed
@@ -104,7 +104,7 @@ export async function logOut() {
 export const session = signal(undefined);
 
 export async function loadSession() {
-  const caller = await call('GET', routes.shownSession()).catch(() => session.value ?? null);
+  const caller = await hint(call('GET', routes.shownSession())) ?? session.value ?? null;
   const hasEnded = caller?.kind === 'nobody';
   // Without its permissions, the page would close its forms.
   if (!hasEnded || !canResume()) session.value = caller;

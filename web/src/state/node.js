@@ -1,6 +1,6 @@
 // The node itself: who it is, the state of its parts, and its p2p engine.
 import { signal } from '@preact/signals';
-import { asProblem, call, callText } from '../api/client.js';
+import { asProblem, call, callHealth, find, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { parseReadyz } from '../lib/health.js';
 import { findingsOfParts, verdictOfOlderNode } from '../lib/verdict.js';
@@ -52,7 +52,7 @@ export const healthProblem = signal(null);
 
 async function readHealth() {
   try {
-    parts.value = parseReadyz(await callText(routes.readyz()));
+    parts.value = parseReadyz(await callHealth(routes.readyz()));
     healthProblem.value = null;
   } catch (error) {
     healthProblem.value = asProblem(error);
@@ -69,18 +69,14 @@ export const verdict = signal(null); // null until loaded
 const noVerdict = { state: 'unknown', reason: 'the node has not sent its findings', problems: [], notices: [] };
 
 async function readVerdict() {
-  try {
-    const response = await call('GET', routes.findings(Date.now()));
-    verdict.value = response.verdict ?? verdictOfOlderNode(response.items);
-  } catch (error) {
-    // A node up to 0.4.0 lacks the route.
-    const lacksRoute = asProblem(error).status === 404;
-    if (lacksRoute) await readHealth();
-    verdict.value = lacksRoute && parts.value && !healthProblem.value ? verdictOfOlderNode(findingsOfParts(parts.value)) : noVerdict;
-  }
+  const response = await find(call('GET', routes.findings(Date.now())), 'route_not_found'); // up to 0.4.0
+  return response ? response.verdict ?? verdictOfOlderNode(response.items)
+    : verdictOfOlderNode(findingsOfParts(parseReadyz(await callHealth(routes.readyz()))));
 }
 
-const polledVerdict = poll(readVerdict, 5000);
+const polledVerdict = poll(async () => {
+  verdict.value = await hint(readVerdict()) ?? noVerdict;
+}, 5000);
 export const watchVerdict = polledVerdict.watch;
 
 export function healthChanged() {

@@ -1,6 +1,6 @@
 // The rows of the Nodes page: what the member list, the peer table and the drains say about each node.
 import { computed, signal } from '@preact/signals';
-import { call } from '../api/client.js';
+import { call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
 import { fullness } from '../lib/graph.js';
@@ -47,10 +47,9 @@ async function readDrains() {
   const wanted = (isInCluster() && !whyNotForAll('images:read') && machines.value || [])
     .filter(({ id, state }) => !departing.has(id) && (state === 'draining' || id === idOn('nodes')));
   // Other parts of the page report a node that does not respond.
-  const requests = Promise.allSettled(wanted.map(({ id }) => readDrain(id)));
+  const requests = Promise.all(wanted.map(({ id }) => hint(readDrain(id))));
   reading = requests;
-  const results = await requests;
-  const latest = results.flatMap((it) => (it.status === 'fulfilled' ? [it.value] : []));
+  const latest = (await requests).filter((it) => it !== undefined);
   // Each change renews all rows and the map.
   if (JSON.stringify(latest) !== JSON.stringify([...drains.value])) drains.value = new Map(latest);
 }

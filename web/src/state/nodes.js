@@ -1,6 +1,6 @@
 // The nodes of the cluster, as the node that serves the page knows them.
 import { computed, signal } from '@preact/signals';
-import { call } from '../api/client.js';
+import { call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { poll } from './loading.js';
 import { node } from './node.js';
@@ -26,14 +26,10 @@ let [requested, applied] = [0, 0];
 
 export async function readMachines() {
   const mine = ++requested;
-  try {
-    const { items } = await call('GET', routes.nodes());
-    if (mine < applied) return; // a later request was answered first
-    applied = mine;
-    machines.value = items;
-  } catch {
-    // Other parts of the page report the error.
-  }
+  const list = await hint(call('GET', routes.nodes())); // other parts of the page report the error
+  if (!list || mine < applied) return; // a later request was answered first
+  applied = mine;
+  machines.value = list.items;
 }
 
 const polled = poll(readMachines, 10_000);

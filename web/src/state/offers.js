@@ -1,6 +1,6 @@
 // The files that other nodes offer to this user. Every user who may read files can look up a complete
 // name. Lists and parts of names need forwarded requests, which each node authorizes itself.
-import { asProblem, call } from '../api/client.js';
+import { call, find, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { count, visible } from '../lib/format.js';
 import { isName } from '../lib/input.js';
@@ -28,10 +28,8 @@ async function listOn(from, q) {
   const via = from.self ? '' : from.id;
   const filter = { q, state: 'complete', limit: mostHashes, sort: 'added', order: 'desc' };
   /** @type {{ items: (Rest.File | Rest.Blob)[], next: string | null }} */
-  const { items, next } = await call('GET', routes.filesOf(via, filter)).catch((error) => {
-    if (asProblem(error).code !== 'route_not_found') throw error;
-    return call('GET', routes.blobsOf(via, filter));
-  });
+  const { items, next } = await find(call('GET', routes.filesOf(via, filter)), 'route_not_found') ??
+    await call('GET', routes.blobsOf(via, filter));
   // Images and configurations have their own pages on every node.
   const offers = items.filter((it) => !holdsText(it)).map((it) => ({ ...it, name: ownName(it), holders: [from.id], via }));
   return { offers, isCut: Boolean(next) };
@@ -74,7 +72,7 @@ export async function findOffers(text) {
   /** @type {Promise<null>} */
   const timeout = new Promise((resolve) => { setTimeout(resolve, timeoutMs, null); });
   const [named, ...lists] = await Promise.all([lookUp(text),
-    ...queried.map((it) => (it.connected ? Promise.race([listOn(it, text).catch(() => null), timeout]) : null))]);
+    ...queried.map((it) => (it.connected ? Promise.race([hint(listOn(it, text)), timeout]) : null))]);
   const offers = merge([...lists.flatMap((it) => it?.offers ?? []), ...named]);
   return {
     offers: offers.slice(0, mostHashes),

@@ -167,6 +167,6 @@ export const say = (text, hint = '') =>
  * @type {(error: unknown, doing: string) => void}
  */
 export function complain(error, doing) {
-  const { message, hint, details } = asProblem(error);
-  addNotice({ kind: 'error', text: `${doing} failed. ${message}`, hint, details }, 0);
+  const { message, hint, details, isUnconfirmed } = asProblem(error);
+  addNotice({ kind: 'error', text: `${doing} ${isUnconfirmed ? 'was not confirmed' : 'failed'}. ${message}`, hint, details }, 0);
 }

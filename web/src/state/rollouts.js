@@ -1,19 +1,16 @@
 // Reads rollouts: the rules of images, and the stages of configurations.
-import { asProblem, call, callAll } from '../api/client.js';
+import { call, callAll, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { mayLoad } from './login.js';
 
 /** The events after which a rollout may be out of date. */
 export const rolloutEvents = ['rollout', 'channel', 'config', 'member', 'edited'];
 
-/** An older node lacks the routes, and a rollout may just have been removed. @param {unknown} error */
-function noneIfAbsent(error) {
-  if (asProblem(error).status !== 404) throw error;
-  return [];
-}
+/** The rollouts of images, without their targets. An older node lacks the route. */
+export const readRules = async () => (await mayLoad('images:read') && await find(callAll(routes.rollouts), 'route_not_found')) || [];
 
-/** The rollouts of images, without their targets. */
-export const readRules = async () => (await mayLoad('images:read') ? callAll(routes.rollouts).catch(noneIfAbsent) : []);
+/** Null if the rollout has just been removed, or if the node is older. @param {ReturnType<typeof routes.rollout>} path */
+const findRollout = (path) => find(call('GET', path), 'rollout_not_found', 'config_not_found', 'route_not_found');
 
 const mostDetailed = 8; // each costs a request, and makes the node query the targets
 
@@ -24,4 +21,4 @@ const mostDetailed = 8; // each costs a request, and makes the node query the ta
  */
 export const withTargets = async (list, version) => (await Promise.all(list.map((it, i) =>
   (i >= mostDetailed && 'counts' in it ? it
-    : call('GET', routes.rollout(it, version === it.version ? {} : { version })).catch(noneIfAbsent))))).flat();
+    : findRollout(routes.rollout(it, version === it.version ? {} : { version })))))).flatMap((it) => it ?? []);

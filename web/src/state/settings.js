@@ -3,7 +3,7 @@ import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { machine } from '../lib/machine.js';
 import { useKeyState, whyNoWrite } from './keys.js';
-import { useLoad } from './loading.js';
+import { useHint, useLoad } from './loading.js';
 import { whyNot, whyNotOnConsumer } from './login.js';
 import { node } from './node.js';
 
@@ -28,21 +28,21 @@ export const isChanged = ({ source, next, shared }) =>
  * an admin's requests. `why` is the reason that no value can be changed.
  */
 export function useSettings() {
-  const keys = useKeyState(true).data;
+  const { data: keys, problem } = useKeyState(true);
   const hasKeys = keys != null && keys.state !== 'none' && keys.state !== 'waiting';
   const own = useLoad(() => call('GET', routes.config()), { everyMs: 5000 });
   const shared = useLoad(async () => (hasKeys ? (await call('GET', routes.sharedSettings())).items : []),
     { everyMs: 5000, keys: [hasKeys] });
-  const login = useLoad(async () => (machine ? call('GET', routes.session()) : null), { everyMs: 60_000 });
+  const login = useHint(async () => (machine ? call('GET', routes.session()) : null), { everyMs: 60_000 });
   const whyNoAdmin = !machine ? whyNot('admin') || whyNotOnConsumer()
-    : login.data?.scopes.includes('admin') ? '' : 'This needs the admin role.';
+    : login && !login.scopes.includes('admin') ? 'This needs the admin role.' : '';
   return {
-    problem: own.problem ?? shared.problem,
+    problem: own.problem ?? shared.problem ?? problem,
     trouble: own.data?.trouble,
     /** @type {Setting[] | undefined} */
     items: own.data?.items.map((it) =>
       ({ ...it, shared: shared.data?.filter(({ name }) => name === it.name) ?? [] })),
-    why: whyNoAdmin || whyNoWrite(node.value && keys), // a change for this node needs its id
+    why: whyNoAdmin || whyNoWrite(node.value && shared.data && keys), // a change needs this node's id, and the shared values
     reload: () => Promise.all([own.reload(), shared.reload()]),
   };
 }

@@ -1,6 +1,6 @@
 // Used and free storage.
 import { signal } from '@preact/signals';
-import { call } from '../api/client.js';
+import { call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { poll } from './loading.js';
 /** @import { Signal } from '@preact/signals' */
@@ -9,11 +9,7 @@ import { poll } from './loading.js';
 export const storage = signal(null); // null until loaded
 
 async function readStorage() {
-  try {
-    storage.value = await call('GET', routes.storage());
-  } catch {
-    // Other parts of the page report the error.
-  }
+  storage.value = await hint(call('GET', routes.storage())) ?? storage.value;
 }
 
 const polled = poll(readStorage, 10_000);
@@ -24,5 +20,5 @@ export const watchStorage = polled.watch;
 export const cache = signal(null); // null until loaded, and on an older node
 
 export const watchCache = poll(async () => {
-  cache.value = await call('GET', routes.cache()).catch(() => null);
+  cache.value = await hint(call('GET', routes.cache())) ?? null;
 }, 10_000).watch;

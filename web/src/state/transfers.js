@@ -1,6 +1,6 @@
 // Transfers to this node, uploads to peers, and how much has been moved.
 import { computed, signal } from '@preact/signals';
-import { asProblem, call } from '../api/client.js';
+import { asProblem, call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { withEvent } from '../lib/names.js';
 import { poll } from './loading.js';
@@ -110,7 +110,7 @@ let namesTimer = 0;
 /** Events lack some names, and most pages do not poll the list. */
 async function readNames() {
   namesTimer = 0;
-  const page = await call('GET', routes.transfers({ limit: newest })).catch(() => null);
+  const page = await hint(call('GET', routes.transfers({ limit: newest })));
   const map = new Map(byId.value ?? []);
   for (const { id, name, part_of } of page?.items ?? []) {
     const known = map.get(id);
@@ -213,11 +213,7 @@ export const { watch: watchStats, now: loadStats } = poll(readStats, 2000);
 export const hours = signal(null); // of a year; null until loaded
 
 async function readHours() {
-  try {
-    hours.value = await call('GET', routes.history('1y'));
-  } catch {
-    // The totals, which are read more often, say what is wrong.
-  }
+  hours.value = await hint(call('GET', routes.history('1y'))) ?? hours.value; // the totals report the error
 }
 
 export const { watch: watchHours } = poll(readHours, 300_000);

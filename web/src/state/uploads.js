@@ -6,6 +6,7 @@ import { uploadFile } from '../api/resumable.js';
 import { routes } from '../api/routes.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
+/** @import { OnProgress, Pause } from '../api/resumable.js' */
 
 /**
  * @typedef {object} UploadFile
@@ -25,7 +26,7 @@ import { routes } from '../api/routes.js';
  * @property {number} size of all files together
  * @property {'waiting' | 'running' | 'done' | 'failed' | 'cancelled'} state
  * @property {number} done bytes
- * @property {boolean} [isInterrupted] the upload continues when the node responds again
+ * @property {Pause} [pause]
  * @property {(() => void) | null} abort
  * @property {Problem | null} problem
  * @property {{ hash: string, created: boolean } | null} result
@@ -108,8 +109,10 @@ async function readEntry(entry, files, empty, skipped) {
   }
   const inside = await readFolder(/** @type {FileSystemDirectoryEntry} */ (entry));
   if (!inside.length) empty.push(path);
-  for (const one of inside)
+  for (const one of inside) {
+    // eslint-disable-next-line no-restricted-syntax -- not a request, and the upload lists what it has skipped
     await readEntry(one, files, empty, skipped).catch(() => skipped.push(`${path}/${one.name}`));
+  }
 }
 
 /**
@@ -135,8 +138,6 @@ export async function addDropped(dropped) {
 }
 
 // ---- sending ----------------------------------------------------------------
-
-/** @typedef {(bytes: number, isInterrupted?: boolean) => void} OnProgress */
 
 /** @type {(u: Upload, onProgress: OnProgress) => ReturnType<typeof upload>} */
 const sendFile = (u, onProgress) =>
@@ -214,10 +215,10 @@ function sendFolder(u, onProgress) {
   async function send(start, size) {
     let mine = 0;
     /** @type {OnProgress} */
-    const count = (bytes, isInterrupted) => {
+    const count = (bytes, pause) => {
       sent += Math.min(bytes, size) - mine;
       mine = Math.min(bytes, size);
-      onProgress(sent, isInterrupted);
+      onProgress(sent, pause);
     };
     const one = start(count);
     running.add(one.abort);
@@ -239,7 +240,7 @@ function sendFolder(u, onProgress) {
   async function sendSingle({ path, file }) {
     try {
       const query = { name: file.name, keep: 'cache' };
-      addEntry(path, (await send((count) => uploadFile(query, file, count, path), file.size)).hash);
+      addEntry(path, (await send((count) => uploadFile(query, file, count), file.size)).hash);
     } catch (error) {
       if (asProblem(error).code !== 'unreadable') throw error;
       skipped.add(path);
@@ -293,16 +294,16 @@ function startWaiting() {
 /** @param {Upload} u */
 async function startUpload(u) {
   const { id } = u;
-  const { done, abort } = (u.isFolder ? sendFolder : sendFile)(u, (bytes, isInterrupted) =>
-    changeUpload(id, { done: bytes, isInterrupted }));
+  const { done, abort } = (u.isFolder ? sendFolder : sendFile)(u, (bytes, pause) =>
+    changeUpload(id, { done: bytes, pause }));
   changeUpload(id, { state: 'running', abort });
   try {
     const result = await done;
-    changeUpload(id, { state: 'done', done: u.size, result, files: [], isInterrupted: false });
+    changeUpload(id, { state: 'done', done: u.size, result, files: [], pause: undefined });
   } catch (error) {
     const problem = asProblem(error);
     const state = problem.code === 'cancelled' ? 'cancelled' : 'failed';
-    changeUpload(id, { state, problem, isInterrupted: false });
+    changeUpload(id, { state, problem, pause: undefined });
   }
   startWaiting();
 }

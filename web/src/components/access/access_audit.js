@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { failureOf, memberNames, sentenceOf } from '../../lib/audit.js';
 import { visible } from '../../lib/format.js';
-import { call } from '../../api/client.js';
+import { call, hint } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { usePaged } from '../../state/lists.js';
 import { whyNotForward } from '../../state/login.js';
@@ -39,7 +39,7 @@ export function Audit() {
   const set = (key) => (text) => setFilter((old) => ({ ...old, [key]: text }));
   const loaded = usePaged(async (cursor) => {
     const page = await call('GET', routes.audit({ limit: pageSize, cursor, ...filter }));
-    return { ...page, names: await readNames(page.items).catch(() => null) };
+    return { ...page, names: await hint(readNames(page.items)) };
   }, { keys: [filter] });
   const others = whyNotForward() ? [] : machines.value?.filter((it) => !it.self) ?? [];
   const members = memberNames(loaded.data ?? []);

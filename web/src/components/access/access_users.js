@@ -8,7 +8,7 @@ import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
 import { hasMemberList } from '../../state/nodes.js';
-import { say } from '../../state/page.js';
+import { complain, say } from '../../state/page.js';
 import { missingNote, titleOf, useCredentials } from './access_credentials.js';
 import { ask, Badge, Button, Command, confirmLoss, Field, Menu, withText } from '../controls.js';
 import { When } from '../lists.js';
@@ -93,7 +93,7 @@ const addUser = (users) => ask({
 /** The tokens and invitations that outlast a user, with the field "revoke". @param {{ name: string }} props */
 function Created({ name }) {
   const loaded = useCredentials();
-  if (!loaded.data) return html`<${Pending} of=${loaded} what="the tokens" />`;
+  if (!loaded.data || loaded.problem) return html`<${Pending} of=${loaded} what="the tokens" />`;
   const items = loaded.data.items.filter((it) => it.created_by === name && it.kind !== 'login');
   return html`
     ${items.length > 0 && html`
@@ -137,7 +137,7 @@ function menuOf({ name, role, rules, cluster }, users, why) {
       lost: html`<p>${name} can no longer log in. ${loginsEnd(name)}</p><${Created} name=${name} />`,
       async run({ revoke }) {
         await change('DELETE', name, `${name} was removed`);
-        if (revoke) await revokeCreated(name);
+        if (revoke) await revokeCreated(name).catch((error) => complain(error, `Revoking the tokens of ${name}`));
       },
     }) },
   ]} />`;

@@ -2,10 +2,10 @@
 import { html } from 'htm/preact';
 import { count, size, visible } from '../../lib/format.js';
 import { holdsText, titleOf, userTags } from '../../lib/names.js';
-import { call } from '../../api/client.js';
+import { call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { chooseFiles } from '../../state/blobs.js';
-import { edit } from '../../state/lists.js';
+import { changeEach, edit } from '../../state/lists.js';
 import { whyNot, whyNotForward } from '../../state/login.js';
 import { complain, go, idOn, say } from '../../state/page.js';
 import { ask, Button, confirmLoss, Field } from '../controls.js';
@@ -42,11 +42,8 @@ function tagFiles(files) {
       <p>A tag is a name that protects the file from deletion. ${isOne
         ? 'An existing tag is moved to this file.' : 'Each file is tagged as NAME/FILENAME.'}</p>
       <${Field} label="Name" name="name" required maxlength="200" />`,
-    async run({ name }) {
-      for (const file of files)
-        await edit(call('PUT', routes.tag(isOne ? name : `${name}/${plainName(file)}`),
-          { hash: file.hash, format: file.format }));
-    },
+    run: ({ name }) => edit(changeEach(files, 'tagged', (file) =>
+      call('PUT', routes.tag(isOne ? name : `${name}/${plainName(file)}`), { hash: file.hash, format: file.format }))),
   });
 }
 
@@ -84,18 +81,16 @@ const HIDDEN_HOLDS = ['document', 'base', 'overlay', 'use', 'doubt'];
  * @returns {Promise<Deletion>}
  */
 async function planDeletion(file) {
-  /** @type {(error: { status?: number }) => Promise<never[]> | never[]} */
-  const noneIfAbsent = (error) => (error.status === 404 ? [] : Promise.reject(error));
-  const [names, holds] = await Promise.all([
-    call('GET', routes.blobStatus(file.hash)).then((status) => status.names, noneIfAbsent),
-    call('GET', routes.fileHolds(file.hash)).then((response) => response.holds, noneIfAbsent)]);
+  const [status, held] = await Promise.all([find(call('GET', routes.blobStatus(file.hash)), 'blob_not_found'),
+    find(call('GET', routes.fileHolds(file.hash)), 'blob_not_found', 'route_not_found')]);
+  const [names, holds] = [status?.names ?? [], held?.holds ?? []];
   const needs = holds.filter(({ kind, hash }) => (hash !== file.hash && kind !== 'cache') || HIDDEN_HOLDS.includes(kind));
   return { file, names, needs, keepsContent: needs.length > 0 && names.length > 0 };
 }
 
 /** @param {Deletion} deletion */
 async function runDeletion({ file, names, keepsContent }) {
-  if (keepsContent) for (const name of names) await call('DELETE', routes.blob(file.hash, { name, force: 'true' }));
+  if (keepsContent) await changeEach(names, 'removed', (name) => call('DELETE', routes.blob(file.hash, { name, force: 'true' })));
   else await call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {}));
 }
 
@@ -141,10 +136,10 @@ async function deleteFiles(chosen) {
   if (!answer) return;
   // Leave the file's address first, so that the page does not request the deleted file.
   if (files.some((file) => file.hash === idOn('files'))) go('files');
-  for (const deletion of deletions) {
+  await changeEach(deletions, 'deleted', async (deletion) => {
     await edit(runDeletion(deletion));
     chooseFiles([deletion.file], false);
-  }
+  });
   say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted${otherNames.length ? `, with ${count(otherNames.length, 'identical file')}` : ''}`);
 }
 

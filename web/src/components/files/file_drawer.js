@@ -2,11 +2,11 @@
 import { html } from 'htm/preact';
 import { exact, onDisk, size, visible } from '../../lib/format.js';
 import { configOf, holdsText, titleOf, userTags } from '../../lib/names.js';
-import { call } from '../../api/client.js';
+import { call, hint } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { fileEvents } from '../../state/blobs.js';
 import { curl } from '../../state/curl.js';
-import { useLoad } from '../../state/loading.js';
+import { useHint, useLoad } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
 import { node } from '../../state/node.js';
 import { hrefOf, idOn } from '../../state/page.js';
@@ -96,12 +96,12 @@ export function FileDrawer({ hash }) {
   const loaded = useLoad(async () => {
     const file = await call('GET', routes.file(hash));
     const hasTicket = file.state === 'complete' && hash === idOn('files'); // or it is being deleted
-    return { file, share: hasTicket ? await ticketFor(file).catch(() => null) : null };
+    return { file, share: hasTicket ? await hint(ticketFor(file)) : null };
   }, { on: fileEvents });
   // The members may take seconds to respond, so the holders are loaded separately.
   const isFound = Boolean(loaded.data);
-  const holders = useLoad(async () => (isFound ? call('GET', routes.file(hash, { holders: 'true' })) : null),
-    { on: ['edited'], everyMs: 15_000, keys: [isFound] }).data?.holders;
+  const holders = useHint(async () => (isFound ? call('GET', routes.file(hash, { holders: 'true' })) : null),
+    { on: ['edited'], everyMs: 15_000, keys: [isFound] })?.holders;
   return html`
     <${Drawer} label="Selected file" closeHref=${hrefOf('files')}>
       ${loaded.data && !loaded.problem

@@ -4,7 +4,7 @@ import { count } from '../../lib/format.js';
 import { titleOf } from '../../lib/names.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
-import { edit } from '../../state/lists.js';
+import { changeEach, edit } from '../../state/lists.js';
 import { machines } from '../../state/nodes.js';
 import { node } from '../../state/node.js';
 import { complain, say } from '../../state/page.js';
@@ -36,7 +36,8 @@ async function follow(sendings) {
       if (transfer.state === 'failed')
         throw Object.assign(new Error(`${nodeName(to)} could not fetch it.`), { hint: transfer.error?.detail });
     } catch (error) {
-      complain(error, `Sending ${title} to ${nodeName(to)}`);
+      // After a failed read, the transfer may still succeed.
+      complain(error, `${isOver(transfer) ? 'Sending' : 'Checking the transfer of'} ${title} to ${nodeName(to)}`);
     }
   }
 }
@@ -45,13 +46,13 @@ async function follow(sendings) {
 async function start(files, targets) {
   /** @type {Sending[]} */
   const sendings = [];
-  for (const file of files) {
+  await changeEach(files, 'offered', async (file) => {
     const { ticket } = await ticketFor(file);
     const title = titleOf(file);
     await Promise.all(targets.map((to) => call('POST', routes.transfersOf(via(to)), { ticket, keep: 'collection' })
       .then((transfer) => sendings.push({ to, title, transfer }),
         (error) => complain(error, `Sending ${title} to ${nodeName(to)}`))));
-  }
+  });
   const names = targets.filter((id) => sendings.some(({ to }) => to === id)).map(nodeName);
   if (!names.length) return;
   say(`${names.length > 4 ? count(names.length, 'node') : names.join(', ')} ${names.length === 1 ? 'is' : 'are'

@@ -17,7 +17,8 @@ import { lifetimes } from '../lists.js';
  * @type {(file: Rest.File, expires?: string) => Promise<Share>}
  */
 export const ticketFor = ({ hash, format }, expires) => call('GET', routes.blobTicket(hash,
-  { named: 'true', sequence: format === 'hash_seq' ? 'true' : '', expires, open: expires ? '' : 'false' }));
+  { named: 'true', sequence: format === 'hash_seq' ? 'true' : '', expires, open: expires ? '' : 'false' }),
+undefined, {}, { isChange: Boolean(expires) });
 
 const quiet = 4; // width of the quiet zone that the QR standard requires
 

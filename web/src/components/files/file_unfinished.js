@@ -5,7 +5,7 @@ import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageUploads } from '../../state/images.js';
 import { edit } from '../../state/lists.js';
-import { useLoad } from '../../state/loading.js';
+import { useHint } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
 import { isUploadOver, uploads } from '../../state/uploads.js';
 import { Button, confirmLoss } from '../controls.js';
@@ -41,7 +41,7 @@ const columns = [
 
 export function UnfinishedUploads() {
   const running = uploads.value.filter((it) => !isUploadOver(it));
-  const { data } = useLoad(async () =>
+  const data = useHint(async () =>
     (await Promise.all([read(false, 'blobs:write'), read(true, 'images:write')])).flat(),
   { on: ['edited'], keys: [running.length] });
   // The uploads of this tab have their own list.

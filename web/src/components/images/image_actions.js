@@ -4,10 +4,10 @@ import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
 import { isSignedChannel, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
 import { parseLabels } from '../../lib/input.js';
-import { asProblem, call, callVersion } from '../../api/client.js';
+import { asProblem, call, callVersion, find, once } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
-import { edit } from '../../state/lists.js';
+import { changeEach, edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { go, say } from '../../state/page.js';
 import { readRules, withTargets } from '../../state/rollouts.js';
@@ -15,7 +15,7 @@ import { ask, confirmLoss, Field, withText } from '../controls.js';
 import { readVersions, word } from './image_add.js';
 import { Freed } from './image_freed.js';
 import { Choices } from '../lists.js';
-import { Pending } from '../page.js';
+import { Pending, Required } from '../page.js';
 import { readIsProtected, SignedCommand } from '../signing.js';
 
 // ---- placement --------------------------------------------------------------
@@ -84,7 +84,7 @@ export async function prefetch(im) {
       hint="A node caches the image, and evicts it when it needs the space." />` : html`<p>No other node is online.</p>`,
     async run({ node }) {
       const ids = node ? [node] : others.map(({ id }) => id);
-      for (const id of ids) await call('POST', routes.transfersOf(id), { hash: im.hash, keep: 'cache', priority: 'low' });
+      await changeEach(ids, 'started', (id) => call('POST', routes.transfersOf(id), { hash: im.hash, keep: 'cache', priority: 'low' }));
       say(`Prefetching ${refOf(im)} on ${count(ids.length, 'node')}`);
     },
   });
@@ -95,15 +95,13 @@ export async function prefetch(im) {
 const vmsStay = 'Running VMs keep their disks.';
 
 /** Nodes before 0.4.0 lack the route. @param {string} name */
-export const readHistory = (name) => call('GET', routes.imageHistory(name)).then((it) => it.channels, (error) => {
-  if (asProblem(error).status !== 404) throw error;
-  return [];
-});
+export const readHistory = async (name) =>
+  (await find(call('GET', routes.imageHistory(name)), 'route_not_found', 'image_not_found'))?.channels ?? [];
 
 /** With `etag`, the move fails if the channel has changed.
  * @type {(name: string, channel: string, version: string, etag?: string) => Promise<void>} */
 async function setChannel(name, channel, version, etag) {
-  await changeImages(call('PUT', routes.image(name, channel), { version }, etag ? { 'If-Match': etag } : {}));
+  await changeImages(call('PUT', routes.image(name, channel), { version }, { ...once(), ...etag && { 'If-Match': etag } }));
   say(`${name}:${channel} now points to ${version}`);
 }
 
@@ -112,8 +110,9 @@ async function setChannel(name, channel, version, etag) {
  * @param {{ name: string, version: string, channel: string }} props
  */
 function MoveWarnings({ name, version, channel }) {
-  const { data } = useLoad(() => call('GET', routes.image(name, version, { channel })), { keys: [version, channel], everyMs: 2000 });
-  return data?.warnings?.map(({ code, text }) => html`
+  const loaded = useLoad(() => find(call('GET', routes.image(name, version, { channel })), 'invalid_request'),
+    { keys: [version, channel], everyMs: 2000 });
+  return loaded.problem ? html`<${Pending} of=${loaded} what="the warnings about this move" />` : loaded.data?.warnings?.map(({ code, text }) => html`
     <p class="note warn" role="status">${text}${code === 'few_replicas' && ' To add replicas, use “Change placement”.'}</p>`);
 }
 
@@ -182,8 +181,8 @@ export async function rollBack(name, channel) {
     body: html`<${RollBackForm} im=${im} channel=${channel} needsKey=${needsKey} ...${targets} />
       ${preload && html`<p>The preload of ${preload.version} also ends.</p>`}`,
     run: ({ version }) => setChannel(name, channel, version, etag).catch((error) => {
-      throw error.status === 412
-        ? new Error('The channel has moved since this dialog was opened, so it was not rolled back. Cancel, and check its history.') : error;
+      throw error.code === 'precondition_failed'
+        ? new Error('The channel has moved since this dialog was opened. Cancel, and check its history.') : error;
     }),
   });
 }
@@ -197,7 +196,7 @@ async function deleteImage(name, version, hash) {
     const report = await call('DELETE', routes.image(name, version, { hash, report: 'true' }));
     return report ? [report] : [];
   } catch (error) {
-    if (asProblem(error).status !== 400) throw error;
+    if (asProblem(error).code !== 'invalid_request') throw error;
     await call('DELETE', routes.image(name, version, { hash }));
     return [];
   }
@@ -221,9 +220,13 @@ export const deleteChannel = (im, channel) => confirmLoss({
 
 // ---- deleting ---------------------------------------------------------------
 
-/** Deletes one version, or all `versions` of an image. @type {(doomed: Rest.Image[], versions: Rest.Image[]) => Promise<void>} */
-export async function deleteVersions(doomed, versions) {
+/** Deletes one version, or all versions of an image. @param {Rest.Image[]} shown */
+export async function deleteVersions(shown) {
+  // The page may show outdated channels and users.
+  const versions = await readVersions(shown[0].name);
+  const doomed = versions.filter((im) => shown.some((it) => it.version === im.version && it.hash === im.hash));
   const [first] = doomed;
+  if (!first) throw new Error('It no longer exists.');
   const isOne = doomed.length === 1;
   const title = isOne ? refOf(first) : first.name;
   const hash = isOne && first.conflict ? first.hash : null;
@@ -245,10 +248,9 @@ export async function deleteVersions(doomed, versions) {
     async run() {
       /** @type {Rest.ImageDeletion[]} */
       const reports = [];
-      await changeImages(inTurn(async () => {
-        for (const version of new Set(doomed.map((im) => im.version)))
-          reports.push(...await deleteImage(first.name, version, hash));
-      }));
+      await changeImages(inTurn(() => changeEach([...new Set(doomed.map((im) => im.version))], 'deleted',
+        // An earlier attempt may have deleted some of the versions.
+        async (version) => reports.push(...await find(deleteImage(first.name, version, hash), 'image_not_found') ?? []))));
       go('images', doomed.length < versions.length ? first.name : '');
       sayDeleted(title, reports);
     },
@@ -259,14 +261,16 @@ export async function deleteVersions(doomed, versions) {
 function KeepForm({ name }) {
   const [last, setLast] = useState('3');
   const plan = useLoad(() => call('DELETE', routes.oldImages(name,
-    { keep_last: Math.max(1, Math.min(1000, parseInt(last, 10) || 1)), dry_run: 'true' })), { keys: [last] });
-  const doomed = plan.data?.items.filter((it) => it.deleted).map((it) => it.version);
+    { keep_last: Math.max(1, Math.min(1000, parseInt(last, 10) || 1)), dry_run: 'true' }),
+  undefined, {}, { isChange: false }), { keys: [last] });
+  const doomed = plan.problem ? null : plan.data?.items.filter((it) => it.deleted).map((it) => it.version);
   const silent = plan.data?.unreported.map(nodeName) ?? [];
   return html`
     <${Field} label="Highest versions to keep" name="last" type="number" min="1" max="1000" required value=${last}
       onInput=${withText(setLast)} hint="Versions in use, and the current and previous version of each channel, are also kept. The rule is applied once." />
-    <div role="status">${!doomed ? html`<${Pending} of=${plan} what="the old versions" />`
-      : doomed.length ? html`<strong>Deleted on all nodes:</strong> ${someOf(doomed, 20)}` : 'No version would be deleted.'}</div>
+    <${Required} of=${plan} what="the old versions" />
+    <div role="status">${doomed && (doomed.length
+      ? html`<strong>Deleted on all nodes:</strong> ${someOf(doomed, 20)}` : 'No version would be deleted.')}</div>
     ${doomed?.[0] && html`<${Freed} name=${name} versions=${doomed} />`}
     ${silent.length > 0 && html`<p>The use of images on ${someOf(silent)} is unknown, so a VM there may need a deleted version.</p>`}`;
 }

@@ -13,7 +13,7 @@ import { isOlderNode } from '../../state/node.js';
 import { go } from '../../state/page.js';
 import { dismiss, dismissed, isOver, loadTransfers, transfers, watchTransfers } from '../../state/transfers.js';
 import { ask, Bar, Button, Field, FormErrorText, withText } from '../controls.js';
-import { Card } from '../page.js';
+import { Card, Required } from '../page.js';
 import { readTrust, SignedCommand } from '../signing.js';
 
 /** The attributes of a field for a name, a version or a channel. */
@@ -47,8 +47,10 @@ function AddForm({ given }) {
   const name = typedName ?? nameOfFile(path);
   const [checksum, setChecksum] = useState('');
   const [then, setThen] = useState('unpack');
-  const needsKey = isProtected(useLoad(readTrust).data?.publishers ?? [], 'image', name || 'NAME');
-  const { last, isSigned, description, placement } = useLoad(() => readPrevious(name), { keys: [name] }).data ?? {};
+  const trust = useLoad(async () => (await readTrust())?.publishers ?? []);
+  const needsKey = isProtected(trust.data ?? [], 'image', name || 'NAME');
+  const previous = useLoad(() => readPrevious(name), { keys: [name] });
+  const { last, isSigned, description, placement } = previous.data ?? {};
   // Placement by usage already applies to every version of the name.
   const inherited = placement?.replicas === 'auto' ? '' : `${placement?.replicas ?? ''}`;
   const replicas = typedReplicas ?? inherited;
@@ -88,6 +90,7 @@ function AddForm({ given }) {
       <${Field} label="Description (optional)" name="description" maxlength="1000"
         value=${text} onInput=${withText(setDescription)} />
     </div>
+    <${Required} of=${previous} what="the earlier versions" /><${Required} of=${trust} what="the trusted publishers" />
     ${(needsKey || isSigned) && html`<${SignedCommand} words=${words} isOptional=${!needsKey} />`}
     ${hasRules && !needsKey && (source === 'File' ? html`<input type="hidden" name="rules" value=${JSON.stringify({ where, spread })} />
       <p class="note">The replicas are placed by the same labels as those of version ${last}.</p>`
@@ -149,7 +152,7 @@ export function useAdditions(images, name = '') {
   return [
     ...Object.entries(imageUploads.value).map(([ref, it]) => ({
       ref, done: it.done, total: it.file.size, problem: it.problem,
-      phase: it.isInterrupted ? 'reconnecting' : it.done < it.file.size ? 'uploading' : 'storing',
+      phase: it.pause?.toLowerCase() ?? (it.done < it.file.size ? 'uploading' : 'storing'),
       retry: () => startUpload(it.image, it.file), stop: () => dropUpload(ref),
     })),
     ...imports.map((t) => ({

@@ -4,13 +4,13 @@ import { html } from 'htm/preact';
 import { ago, onDisk, signersText, size, visible } from '../../lib/format.js';
 import { descriptionOf, latestOf, missingOf, nodeName, parentsOf, refOf, rollbackTargets, someOf, usersOf } from '../../lib/images.js';
 import { pollMs } from '../../lib/rollouts.js';
-import { call } from '../../api/client.js';
+import { call, hint } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageChanges, inTurn } from '../../state/images.js';
-import { useLoad } from '../../state/loading.js';
+import { useHint, useLoad } from '../../state/loading.js';
 import { isConsumer, session, whyNotForward } from '../../state/login.js';
 import { now } from '../../state/node.js';
-import { complain, hrefOf, route } from '../../state/page.js';
+import { hrefOf, route } from '../../state/page.js';
 import { readRules, rolloutEvents, withTargets } from '../../state/rollouts.js';
 import { Badge, Button, Command, Copied, copy, Fact, Menu } from '../controls.js';
 import { addImage, Additions, readVersions, useAdditions } from './image_add.js';
@@ -62,8 +62,6 @@ export function useImages(read, key) {
 function Versions({ versions, shown }) {
   const [showsAll, setShowsAll] = useState(false);
   const latest = latestOf(versions);
-  /** @type {(work: Promise<unknown>) => unknown} */
-  const attempt = (work) => work.catch((error) => complain(error, 'Loading'));
   /** @type {Column[]} */
   const columns = [
     { title: 'Version', cell: (im) => html`<span class="image-tags">
@@ -78,12 +76,13 @@ function Versions({ versions, shown }) {
     { title: 'In use on', cell: (im) => usersText([im]) },
     { title: 'Added', className: 'extra', cell: (im) => ago(im.added, now.value).replace(/^(\d+ \w+) \d+ \w+/, '$1') },
     { cell: (im) => html`
-      <${Button} kind="small" scope=${scope} aria-label=${`Promote ${im.version}`} onClick=${() => promote(im, versions)}>Promote<//>
+      <${Button} kind="small" scope=${scope} aria-label=${`Promote ${im.version}`} doing="Promoting"
+        onClick=${() => promote(im, versions)}>Promote<//>
       <${Menu} label=${`More for ${refOf(im)}`} items=${[
-        { label: 'Prefetch…', scope: 'blobs:write', why: whyNotForward(), run: () => attempt(prefetch(im)) },
+        { label: 'Prefetch…', scope: 'blobs:write', why: whyNotForward(), doing: 'Prefetching', run: () => prefetch(im) },
         { label: 'Copy the address of the disk',
           run: () => copy(new URL(routes.imageDisk(im.name, im.version, im.hash), location.href).href, 'Address') },
-        { label: 'Delete…', scope, danger: true, run: () => attempt(deleteVersions([im], versions)) },
+        { label: 'Delete…', scope, danger: true, doing: 'Deleting', run: () => deleteVersions([im]) },
       ]} />` },
   ];
   // A long list is shortened, so that the replicas below it stay in view.
@@ -94,7 +93,7 @@ function Versions({ versions, shown }) {
       <${Button} kind="small" scope=${scope} why=${shown.in_use ? '' : 'This node runs an older version.'}
         onClick=${() => keepVersions(shown.name)}>Delete old versions<//>
       <${Menu} label=${`More for ${shown.name}`} items=${[
-        { label: 'Delete all versions…', scope, danger: true, run: () => attempt(deleteVersions(versions, versions)) }]} />`}>
+        { label: 'Delete all versions…', scope, danger: true, doing: 'Deleting', run: () => deleteVersions(versions) }]} />`}>
       <${Table} label="Versions" columns=${columns} rows=${showsAll ? all : few}
         keyOf=${(/** @type {Rest.Image} */ im) => im.version + im.hash} />
       ${few.length < all.length && html`<button type="button" class="link-button" onClick=${() => setShowsAll(!showsAll)}>
@@ -104,20 +103,20 @@ function Versions({ versions, shown }) {
     <//>`;
 }
 
-/** @param {{ versions: Rest.Image[], history: Rest.ChannelHistory[] }} props */
+/** @param {{ versions: Rest.Image[], history?: Rest.ChannelHistory[] }} props */
 function Channels({ versions, history }) {
   const channels = new Map(versions.flatMap((im) => im.channels.map((name) => [name, im])));
   return html`
     <${Card} title="Channels" actions=${html`<${AddRollout} name=${versions[0].name} />`}>
       ${[...channels.keys()].sort().map((channel) => {
         const im = /** @type {Rest.Image} */ (channels.get(channel));
-        const { choices } = rollbackTargets(channel, im.version, versions, history);
+        const isFirst = history && !rollbackTargets(channel, im.version, versions, history).choices.length;
         const signers = signersText(im.signed_channels?.find((it) => it.channel === channel)?.signatures);
         return html`
           <div class="image-channel" key=${channel}>
             <span class="spring wrap"><strong>${channel}</strong> → ${im.version}${signers && `, signed by ${signers}`}</span>
             <${Button} kind="small" scope=${scope} doing="The rollback"
-              why=${!choices.length && 'No earlier version exists.'}
+              why=${isFirst && 'No earlier version exists.'}
               aria-label=${`Roll back ${channel}`} onClick=${() => rollBack(im.name, channel)}>Roll back<//>
             <${Button} kind="bare" icon="trash" scope=${scope} aria-label=${`Delete the channel ${channel}`}
               onClick=${() => deleteChannel(im, channel)} /></div>`;
@@ -175,15 +174,15 @@ export function ImagePage({ name, word = '' }) {
     const [, asked = 'latest'] = route.value.parts; // `word` is that of the first render
     const found = versions.find((it) => it.version === asked || it.channels.includes(asked));
     const im = found ?? latestOf(versions);
-    const trust = await readTrust();
+    const trust = await hint(readTrust());
     return { refusals: trust?.refusals.filter((it) => it.name === name && it.kind !== 'config'),
       versions, im, absent: !found && asked !== 'latest' && asked,
-      history: im && await readHistory(name).catch(() => []), // the rest of the page is useful without it
+      history: im && await hint(readHistory(name)),
       placement: im && await call('GET', routes.placement(name, im.version)) };
   }, word);
-  const { versions = [], im, absent, placement, refusals, history = [] } = loaded.data ?? {};
+  const { versions = [], im, absent, placement, refusals, history } = loaded.data ?? {};
   const additions = useAdditions(versions, name);
-  const { data: rollouts } = useLoad(async () => withTargets((await readRules()).filter((it) => it.name === name)),
+  const rollouts = useHint(async () => withTargets((await readRules()).filter((it) => it.name === name)),
     { on: rolloutEvents, everyMs: pollMs });
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${descriptionOf(im, versions)} actions=${html`
@@ -202,7 +201,7 @@ export function ImagePage({ name, word = '' }) {
           <${Replicas} im=${im} of=${placement} />
           <${Boot} im=${im} /><${Users} im=${im} />
           <${Details} im=${im} versions=${versions} />
-          <${History} channels=${history} reload=${loaded.reload} />
+          <${History} channels=${history ?? []} reload=${loaded.reload} />
         </div>` : loaded.data && !additions.length && !refusals?.length && !rollouts?.length && html`
         <${Card}><${Empty} icon="images" title="No image has this name.">It may have been deleted.<//><//>`}
     <//>`;

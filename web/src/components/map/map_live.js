@@ -6,7 +6,7 @@ import { routes } from '../../api/routes.js';
 import { visible } from '../../lib/format.js';
 import { rolloutStatus } from '../../lib/node_status.js';
 import { progressText } from '../../lib/rollouts.js';
-import { useLoad } from '../../state/loading.js';
+import { useHint } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
 import { isOlderNode, node } from '../../state/node.js';
 import { drainPoll } from '../../state/node_rows.js';
@@ -38,7 +38,7 @@ async function readSubjects() {
 /** Selects the image version or configuration that the map shows, and sums up its state. */
 export function MapTools() {
   useEffect(watchSubject, []);
-  const { data } = useLoad(readSubjects, { on: ['image', 'config', 'rollout'], everyMs: 60_000, keys: [!node.value] });
+  const data = useHint(readSubjects, { on: ['image', 'config', 'rollout'], everyMs: 60_000, keys: [!node.value] });
   // A rollout stays selected after its end, so that the map shows the result.
   useEffect(() => {
     const isKept = data?.paths.includes(defaultSubject.value);

@@ -26,13 +26,15 @@ import { peerActions, PeerCharts, PeerFacts } from '../peer.js';
 
 // ---- diagnostics ------------------------------------------------------------
 
+const onlyTests = { isChange: false };
+
 /** @type {(row: NodeRow) => Promise<string>} */
 async function testConnection({ id, name, peer }) {
   // Another node may run a released version, which can only ping a linked peer.
   const r = machine && peer?.state === 'connected'
-    ? await call('POST', routes.peerPing(id), { count: 4 })
+    ? await call('POST', routes.peerPing(id), { count: 4 }, {}, onlyTests)
       .then((ping) => ({ ...ping, rtt_ms: ping.rtt_ms.mean, path: peer.path, error_code: 'timeout' }))
-    : await call('POST', routes.connectTest(), { peer: id });
+    : await call('POST', routes.connectTest(), { peer: id }, {}, onlyTests);
   if (r.received) return `${r.received} of ${r.sent} replies in ${milliseconds(r.rtt_ms)}, ${
     indirectPaths[r.path?.kind ?? ''] ?? 'on a direct path'}.`;
   throw Object.assign(asProblem(new Error(`${name} is not reachable.`)), {
@@ -43,7 +45,7 @@ async function testConnection({ id, name, peer }) {
 
 /** @type {(row: NodeRow) => Promise<string>} */
 async function testBandwidth({ id }) {
-  const r = await call('POST', routes.bandwidth(), { peer: id });
+  const r = await call('POST', routes.bandwidth(), { peer: id }, {}, onlyTests);
   const inBits = units.value === 'bits';
   return `${rate(r.download_bytes_per_s, inBits)} download, ${rate(r.upload_bytes_per_s, inBits)} upload.`;
 }
@@ -85,8 +87,8 @@ function Diagnostics({ row }) {
 // ---- the drawer -------------------------------------------------------------
 
 /** Sends only the labels that have changed. @param {NodeRow} row */
-function changeLabels({ id, name }) {
-  const old = machines.value?.find((it) => it.id === id)?.labels ?? {};
+async function changeLabels({ id, name }) {
+  const old = (await call('GET', routes.nodes())).items.find((it) => it.id === id)?.labels ?? {};
   return ask({
     title: `Labels of ${name}`, confirm: 'Save',
     body: html`<${Field} label="Labels" name="text" placeholder="site=berlin, role=hv"

@@ -1,7 +1,7 @@
 // Taking a node out of the cluster: drain, demote, remove and leave.
 import { html } from 'htm/preact';
 import { count, percent, size, visible } from '../../lib/format.js';
-import { call } from '../../api/client.js';
+import { call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { whyNotOnConsumer } from '../../state/login.js';
 import { hasMemberList, machines } from '../../state/nodes.js';
@@ -126,9 +126,9 @@ async function endDrain({ id, name }) {
 
 // ---- demote, remove and leave -----------------------------------------------
 
-/** The loss report; `null` if it has failed, and `undefined` if no cluster remains. @param {NodeRow} row */
-const readLoss = ({ id }) => ((machines.value?.length ?? 0) < 2 ? undefined
-  : call('GET', routes.memberDrain(id)).catch(() => null));
+/** The loss report; `null` if the node cannot make one, and `undefined` if no cluster remains. @param {NodeRow} row */
+const readLoss = async ({ id }) => ((await call('GET', routes.nodes())).items.length < 2 ? undefined
+  : find(call('GET', routes.memberDrain(id)), 'route_not_found', 'cluster_not_found', 'cluster_consumer'));
 
 /** @param {{ drain: Rest.Drain, name: string }} props */
 function OverlayWarning({ drain: { overlays = [], overlay_count: all = 0 }, name }) {
@@ -145,7 +145,7 @@ function OverlayWarning({ drain: { overlays = [], overlay_count: all = 0 }, name
 
 /** A demoted node stays, and keeps its overlays. @param {{ drain: Rest.Drain | null | undefined, name: string, stays?: boolean }} props */
 function LossReport({ drain, name, stays }) {
-  if (!drain) return drain === null && html`<p class="problem">The check of what the cluster would lose has failed.</p>`;
+  if (!drain) return drain === null && html`<p class="problem">This node cannot check what the cluster would lose.</p>`;
   const overlays = !stays && Boolean(drain.overlay_count) && html`<${OverlayWarning} drain=${drain} name=${name} />`;
   const warnings = html`${overlays}${inventoryWarning(drain, name)}${staleWarning(drain)}`;
   if (!drain.loss_count) return html`<p>${isChecked(drain) && !overlays ? 'Nothing is lost.' : 'No image or configuration is lost.'}${drain.remaining > 0 &&

@@ -3,12 +3,12 @@ import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { size, visible } from '../../lib/format.js';
 import { timeText } from '../../lib/share.js';
-import { asProblem, call } from '../../api/client.js';
+import { asProblem, call, hint } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { useLoad } from '../../state/loading.js';
 import { machines, readMachines } from '../../state/nodes.js';
 import { loadNode, node } from '../../state/node.js';
-import { say } from '../../state/page.js';
+import { complain, say } from '../../state/page.js';
 import { loadPeers } from '../../state/peers.js';
 import { topologyChanged } from '../../state/topology.js';
 import { ask, Button, Command, Field, FormErrorText, Icon } from '../controls.js';
@@ -29,8 +29,11 @@ export const Check = ({ name, checked, children }) => html`
 const addressesOf = (text) => (text.trim() ? { addresses: [text.trim()] } : {});
 
 /** The access rule "anyone" outlasts a change of cluster. */
-const openWarning = async () => ((await call('GET', routes.access()).catch(() => null))?.peers === 'anyone'
-  ? 'Non-members can still download the files of this node, because its access rule admits anyone.' : '');
+async function openWarning() {
+  const access = await hint(call('GET', routes.access()));
+  if (!access) return 'The access rule is unknown. Check under Access whether non-members can download the files of this node.';
+  return access.peers === 'anyone' ? 'Non-members can still download the files of this node, because its access rule admits anyone.' : '';
+}
 
 // ---- add a node -------------------------------------------------------------
 
@@ -114,7 +117,7 @@ const createCluster = () => ask({
     await call('POST', routes.ownCluster(), name.trim() ? { name: name.trim() } : {});
     await reloadCluster();
     say('The cluster was created', await openWarning());
-    await addNode();
+    await addNode().catch((error) => complain(error, 'Creating the invitation'));
   },
 });
 
