@@ -488,13 +488,13 @@ test('every event type of the daemon has a formatter', () => {
 });
 
 test('files that differ in one or two bits have different checksums', async () => {
-  const size = 27;
+  const length = 27;
   const checksums = [];
-  for (let i = 0; i < 8 * size; i++) {
-    for (let j = i; j < 8 * size; j++) {
-      const bytes = new Uint8Array(size);
+  for (let i = 0; i < 8 * length; i++) {
+    for (let j = i; j < 8 * length; j++) {
+      const bytes = new Uint8Array(length);
       for (const bit of [i, j]) bytes[bit >> 3] |= 1 << (bit & 7);
-      checksums.push(await checksumOf(size, async () => bytes.buffer));
+      checksums.push(await checksumOf(length, async () => bytes.buffer));
     }
   }
   assert.equal(new Set(checksums).size, checksums.length);
