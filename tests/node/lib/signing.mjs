@@ -1,10 +1,12 @@
 // Publisher keys, statements and minisign signatures, written independently of the product's code.
 
-import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { createHash, createPrivateKey, randomBytes, sign } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { tempDir } from './scope.mjs';
+
+const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex'); // precedes the seed
 
 const FIELDS = {
   image: ['version', 'hash', 'size', 'format'],
@@ -34,7 +36,8 @@ const base64 = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)
  * `sign(fields)` signs a statement, or any string.
  */
 export function newPublisher(scope, label = 'ci') {
-  const { privateKey } = generateKeyPairSync('ed25519');
+  // Node.js 20 can deadlock in the export of a key from generateKeyPairSync().
+  const privateKey = createPrivateKey({ key: Buffer.concat([PKCS8_ED25519, randomBytes(32)]), format: 'der', type: 'pkcs8' });
   const { d, x } = privateKey.export({ format: 'jwk' });
   const [seed, publicBytes] = [d, x].map((value) => Buffer.from(value, 'base64url'));
   const idBytes = randomBytes(8);
