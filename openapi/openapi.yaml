@@ -6504,10 +6504,11 @@ paths:
         within four seconds. Changes that only the lost voters had are discarded; `voters` and
         `members` of `getCluster` identify those voters. If the member with the newest keys cannot
         start the recovery, the response is `kv_newer_keys` and names it. If that member does not
-        confirm the start, the response is `kv_recovery_unknown`. Call this operation on one node only.
+        confirm the start, the response is `kv_recovery_unknown`.
 
-        A cluster that has a leader is recovered only while it has the finding `keys_ahead` or
-        `keys_differ`. Otherwise the response is `kv_has_majority`.
+        Concurrent calls on members that reach each other share one recovery, and so does a call within
+        14 seconds of its start. Otherwise a cluster that has a leader is recovered only while it has the
+        finding `keys_ahead` or `keys_differ`, and the response is `kv_has_majority` without one.
       parameters:
         - {name: force, in: query, description: "Discard the newer keys of members that cannot start the recovery, and continue from the newest of the other keys.", schema: {type: boolean, default: false}, example: false}
         - {name: report, in: query, description: "Respond with status 200 and the losses.", schema: {type: boolean, default: false}, example: false}
@@ -6523,6 +6524,17 @@ paths:
                 properties:
                   source: {$ref: "#/components/schemas/KeysCopy", description: The keys with which the cluster continues.}
                   discarded: {type: array, items: {$ref: "#/components/schemas/KeysCopy"}, description: The connected nodes that had later or different keys.}
+                  unresponsive:
+                    type: array
+                    description: The members that can vote, and did not respond. When they return, they discard the changes that only they have, and report `keys_discarded`.
+                    items:
+                      type: object
+                      required: [id, name]
+                      properties:
+                        id: {$ref: "#/components/schemas/NodeId"}
+                        name: {type: string}
+                  split: {type: boolean, description: The recovery has united parts of the cluster that were recovered separately. `discarded` has the leaders of the other parts.}
+                  merged: {type: boolean, description: Another call has started this recovery. Only its response has `discarded` and `lost`; here they are empty.}
                   lost:
                     type: array
                     description: The lost writes among the 16 user keys and the 16 keys of Firn that each of those nodes saw change last. Deletions are not listed.
@@ -6532,7 +6544,7 @@ paths:
                       properties:
                         key: {type: string}
                         revision: {type: integer, format: int64, minimum: 0}
-              example: {source: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, revision: 31}, discarded: [{id: "5866666666666666666666666666666666666666666666666666666666666666", name: ivy, revision: 57}], lost: [{key: firn/channels/web/stable, revision: 55}]}
+              example: {source: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, revision: 31}, discarded: [{id: "5866666666666666666666666666666666666666666666666666666666666666", name: ivy, revision: 57}], lost: [{key: firn/channels/web/stable, revision: 55}], unresponsive: [], split: false, merged: false}
         "204": {$ref: "#/components/responses/Done"}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}

@@ -925,24 +925,21 @@ static enum err cmd_cluster_demote(struct cli *c, const struct opts *o,
 
 /* ---- after the loss of a majority ---------------------------------------*/
 
-/* Prints the voters that are offline. */
+/* Prints the full members that are offline. A restored node does not know which of them vote. */
 static void print_lost(const json_t *cluster)
 {
-    const json_t *members = json_object_get(cluster, "members"), *m, *v;
-    const json_t *keys = json_object_get(cluster, "keys");
-    size_t i, k;
+    const json_t *m;
+    size_t i;
 
-    json_array_foreach(json_object_get(keys, "voters"), k, v)
+    json_array_foreach(json_object_get(cluster, "members"), i, m)
     {
-        json_array_foreach(members, i, m)
-        {
-            if (strcmp(api_str(m, "id"), json_string_value(v)) != 0 ||
-                !nodes_is_offline(m))
-                continue;
-            fputs("  ", stderr);
-            term_put(stderr, api_str(m, "name"));
-            fprintf(stderr, "  %s\n", json_string_value(v));
-        }
+        if (api_flag(m, "consumer") || !nodes_is_offline(m))
+            continue;
+        fputs("  ", stderr);
+        term_put(stderr, api_str(m, "name"));
+        fputs("  ", stderr);
+        term_put(stderr, api_str(m, "id"));
+        fputc('\n', stderr);
     }
 }
 
@@ -968,15 +965,31 @@ static enum err confirm_recovery(const json_t *cluster, bool is_forced,
     return ERR_CANCELLED;
 }
 
-static void print_recovery(const struct cli *c, const json_t *report)
+static void print_unresponsive(const struct cli *c, const json_t *report)
 {
-    const json_t *source = json_object_get(report, "source"), *item;
+    const json_t *members = json_object_get(report, "unresponsive"), *item;
+    size_t i;
+
+    if (json_array_size(members) == 0)
+        return;
+    cli_note(c, "These voters or other full members did not respond:");
+    json_array_foreach(members, i, item)
+    {
+        cli_note(c, "  %s  %s", api_str(item, "name"), api_str(item, "id"));
+    }
+    cli_note(c, "If they still run, stop writing to them. When they reconnect, "
+                "they discard the");
+    cli_note(c, "changes that only they have; `firn doctor` there names a file "
+                "with those changes.");
+}
+
+static void print_losses(const struct cli *c, const json_t *report)
+{
+    const json_t *item;
     const json_t *discarded = json_object_get(report, "discarded");
     const json_t *lost = json_object_get(report, "lost");
     size_t i;
 
-    cli_note(c, "Recovered the keys of %s, at revision %" PRIu64 ".",
-             api_str(source, "name"), api_u64(source, "revision", 0));
     cli_note(
         c, "%s",
         json_array_size(discarded) > 0
@@ -999,7 +1012,12 @@ static void print_recovery(const struct cli *c, const json_t *report)
                      ? " (a preload, or a change by `firn images rollout`)"
                      : "");
     }
-    if (json_array_size(discarded) > 0) {
+    if (api_flag(report, "split")) {
+        cli_note(c, "The cluster was split; the part with the highest revision "
+                    "has kept its keys.");
+        cli_note(c, "On the other members, `firn doctor` names a file with any "
+                    "changes that they lost.");
+    } else if (json_array_size(discarded) > 0) {
         cli_note(c, "Before any new release, repeat the last one from before "
                     "the restore.");
         cli_note(c, "Otherwise a rollback skips that version, and `firn images "
@@ -1009,6 +1027,20 @@ static void print_recovery(const struct cli *c, const json_t *report)
         cli_note(c, "Until then, such hosts can appear as failed or pending, "
                     "and report refusals.");
     }
+}
+
+static void print_recovery(const struct cli *c, const json_t *report)
+{
+    const json_t *source = json_object_get(report, "source");
+
+    cli_note(c, "Recovered the keys of %s, at revision %" PRIu64 ".",
+             api_str(source, "name"), api_u64(source, "revision", 0));
+    if (api_flag(report, "merged"))
+        cli_note(c, "Another command has just started this recovery, and "
+                    "prints its losses.");
+    else
+        print_losses(c, report);
+    print_unresponsive(c, report);
 }
 
 static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
@@ -1381,9 +1413,10 @@ static const struct cmd cluster_subcommands[] = {
          "or snapshots. It prints what was lost, and ends the wait of hosts\n"
          "that are ahead of the members. It refuses if nothing needs it.\n"
          "\n"
-         "Run this command on one node only, and never for a temporary\n"
-         "outage. Otherwise both parts of the cluster accept writes, and the\n"
-         "changes of one part are discarded later.",
+         "One member suffices; commands on several connected members share\n"
+         "one recovery. Never run it for a temporary outage: both parts of\n"
+         "the cluster would accept writes, and one part would lose its\n"
+         "changes later. `firn doctor` then names a file that has them.",
      .options = recover_options,
      .exec = cmd_cluster_recover},
     {.name = "cluster leave",

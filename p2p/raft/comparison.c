@@ -214,9 +214,7 @@ bool comparison_admits(struct consensus *c, const struct node_id *from,
                        struct slice message)
 {
     const struct member_status *self = statuses_self(c);
-    bool is_from_leader =
-        message.len > 0 && (message.ptr[0] == RAFT_APPEND_ENTRIES ||
-                            message.ptr[0] == RAFT_INSTALL_SNAPSHOT);
+    bool is_from_leader = raft_message_is_from_leader(message);
 
     if (is_from_leader && comparison_trusts(c, from))
         return true;

@@ -71,12 +71,16 @@
 #define RESEND_MAX_MS                                                          \
     250 /* between two requests of a call to the same member */
 
+#define FILE_PATH_SIZE (PATH_MAX + 64)
 #define MEMBER_FILE "member"
 #define STATE_FILE "state"
 #define ASIDE_FILE "state.old"
 #define FORMER_PREFIX "former."
 #define FORMER_STAGING FORMER_PREFIX "new"
 #define FORMER_KEPT 3
+/* For how long a node reports discarded changes. Nobody visits each host to end its report. */
+#define DISCARDED_MS (UINT64_C(7) * 86400000)
+#define DISCARDED_CONSUMER_MS UINT64_C(3600000)
 
 static void retry_calls(struct consensus *c);
 static void reconcile(struct consensus *c);
@@ -90,21 +94,21 @@ static enum err predict_write(const struct consensus *c);
  * A member that joins receives all keys from the other members. The joining member's saved keys
  * belong to a log that no longer exists, so the file "state" is renamed to "state.old". If the
  * other members are lost before they have sent their keys, an operator can recover the cluster
- * from "state.old" (consensus_recover).
+ * from "state.old" (consensus_recover). What those keys have lost is saved later (discarded.h).
  *
  * The files of the previous cluster are kept in "former.1", and those of earlier clusters in
  * "former.2" and "former.3". These files are kept because a node may have been removed by mistake
  * while it held the last copy of the keys. */
 
 static void file_path(const struct consensus *c, const char *name,
-                      char out[static PATH_MAX + 16])
+                      char out[static FILE_PATH_SIZE])
 {
-    snprintf(out, PATH_MAX + 16, "%s/%s", c->dir, name);
+    snprintf(out, FILE_PATH_SIZE, "%s/%s", c->dir, name);
 }
 
 enum err consensus_save_member(const struct consensus *c)
 {
-    char path[PATH_MAX + 16], cluster[HASH_TEXT_SIZE];
+    char path[FILE_PATH_SIZE], cluster[HASH_TEXT_SIZE];
     struct buf text;
     enum err e;
 
@@ -161,7 +165,7 @@ static const struct statefile member_file = {
 
 static bool has_file(const struct consensus *c, const char *name)
 {
-    char path[PATH_MAX + 16];
+    char path[FILE_PATH_SIZE];
 
     file_path(c, name, path);
     return access(path, F_OK) == 0;
@@ -180,7 +184,7 @@ static bool has_raft_data(const struct consensus *c)
 
 bool consensus_load_member(struct consensus *c, const struct hash *cluster)
 {
-    char path[PATH_MAX + 16];
+    char path[FILE_PATH_SIZE];
     struct member_reader r = {0};
     struct raft_member s;
     enum err e;
@@ -215,6 +219,13 @@ static bool is_member_file(const char *name)
            strncmp(name, FORMER_PREFIX, strlen(FORMER_PREFIX)) != 0;
 }
 
+static bool is_saved_keys(const char *name)
+{
+    return strcmp(name, STATE_FILE) == 0 || strcmp(name, ASIDE_FILE) == 0 ||
+           strcmp(name, PROCESS_RECOVERY_FILE) == 0 ||
+           strncmp(name, DISCARDED_PREFIX, strlen(DISCARDED_PREFIX)) == 0;
+}
+
 static void delete_files(const char *path, bool keeps_state)
 {
     const struct dirent *x;
@@ -224,22 +235,20 @@ static void delete_files(const char *path, bool keeps_state)
         return;
     while ((x = readdir(dir)) != NULL)
         if (is_member_file(x->d_name) &&
-            !(keeps_state && (strcmp(x->d_name, STATE_FILE) == 0 ||
-                              strcmp(x->d_name, PROCESS_RECOVERY_FILE) == 0 ||
-                              strcmp(x->d_name, ASIDE_FILE) == 0)))
+            !(keeps_state && is_saved_keys(x->d_name)))
             (void)unlinkat(dirfd(dir), x->d_name, 0);
     closedir(dir);
 }
 
 static void former_path(const struct consensus *c, int number,
-                        char out[static PATH_MAX + 16])
+                        char out[static FILE_PATH_SIZE])
 {
-    snprintf(out, PATH_MAX + 16, "%s/" FORMER_PREFIX "%d", c->dir, number);
+    snprintf(out, FILE_PATH_SIZE, "%s/" FORMER_PREFIX "%d", c->dir, number);
 }
 
 static enum err move_files(const char *from, const char *to)
 {
-    char path[PATH_MAX + 16 + NAME_MAX + 1];
+    char path[FILE_PATH_SIZE + NAME_MAX + 1];
     const struct dirent *x;
     DIR *dir = opendir(from);
     enum err e = ERR_OK;
@@ -260,7 +269,7 @@ static enum err move_files(const char *from, const char *to)
  * directory is ever deleted. */
 static void rotate_former(const struct consensus *c)
 {
-    char older[PATH_MAX + 16], newer[PATH_MAX + 16];
+    char older[FILE_PATH_SIZE], newer[FILE_PATH_SIZE];
 
     former_path(c, 1, newer);
     if (access(newer, F_OK) != 0)
@@ -279,7 +288,7 @@ static void rotate_former(const struct consensus *c)
  * itself may be a mount point. */
 static enum err move_data_aside(const struct consensus *c)
 {
-    char staging[PATH_MAX + 16], newest[PATH_MAX + 16];
+    char staging[FILE_PATH_SIZE], newest[FILE_PATH_SIZE];
     enum err e;
 
     if (!has_raft_data(c) && !has_file(c, FORMER_STAGING)) {
@@ -301,20 +310,61 @@ static enum err move_data_aside(const struct consensus *c)
     return ERR_OK;
 }
 
+/* A link needs no space. If the pending file exists, its losses are not listed yet, and it stays. */
+static void mark_pending(const struct consensus *c, const char *state)
+{
+    char pending[FILE_PATH_SIZE];
+
+    file_path(c, DISCARDED_PENDING_FILE, pending);
+    if (link(state, pending) != 0 && errno != EEXIST && errno != ENOENT)
+        log_error(
+            LOG_CLUSTER,
+            "cannot create %s: %s; the former keys are only in " ASIDE_FILE,
+            pending, err_text(err_from_errno(errno)));
+}
+
 /* Prepare the directory for a new Raft id. If `is_first` is set, the member keeps its saved keys;
  * otherwise they are moved aside. */
 static void prepare_raft_dir(const struct consensus *c, bool is_first)
 {
-    char state[PATH_MAX + 16], aside[PATH_MAX + 16], recovery[PATH_MAX + 16];
+    char state[FILE_PATH_SIZE], aside[FILE_PATH_SIZE], recovery[FILE_PATH_SIZE];
 
     file_path(c, STATE_FILE, state);
     file_path(c, ASIDE_FILE, aside);
     file_path(c, PROCESS_RECOVERY_FILE, recovery);
     delete_files(c->dir, true);
-    if (!is_first)
+    (void)rename(recovery, state);
+    if (!is_first) {
+        mark_pending(c, state);
         (void)rename(state, aside);
-    else if (rename(recovery, state) != 0 && !has_file(c, STATE_FILE))
+    } else if (!has_file(c, STATE_FILE)) {
         (void)rename(aside, state);
+    }
+}
+
+/* Stop reporting a file that is old, or that the operator has removed. */
+static void expire_discarded(struct consensus *c)
+{
+    struct discarded_file *f = &c->discards.file;
+    uint64_t ms = status_is_consumer(statuses_self(c)) ? DISCARDED_CONSUMER_MS
+                                                       : DISCARDED_MS;
+
+    if (f->name[0] != '\0' && !has_file(c, f->name))
+        *f = discarded_find(c->dir);
+    if (clock_wall_ms() > f->time_ms + ms)
+        f->name[0] = '\0';
+}
+
+bool consensus_get_discarded(const struct consensus *c,
+                             struct consensus_discarded *out)
+{
+    const struct key_discards *d = &c->discards;
+
+    *out = (struct consensus_discarded){
+        .dir = c->dir,
+        .name = d->error != ERR_OK ? DISCARDED_PENDING_FILE : d->file.name,
+        .error = d->error};
+    return out->name[0] != '\0';
 }
 
 /* ---- the Raft process -----------------------------------------------------*/
@@ -461,6 +511,17 @@ static void take_change(struct consensus *c, struct slice content)
                        c->cfg.arg);
 }
 
+static void take_losses(struct consensus *c, struct slice content)
+{
+    struct key_discards *d = &c->discards;
+
+    memcpy(&d->error, content.ptr, sizeof d->error);
+    if (d->error == ERR_OK)
+        d->hint = LOSSES_NO_HINT;
+    d->file = discarded_find(c->dir);
+    expire_discarded(c);
+}
+
 static void take_log(struct slice content)
 {
     enum log_level level;
@@ -477,8 +538,13 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
     uint64_t id;
     size_t head = sizeof id + sizeof to;
 
-    if (c->frames == NULL)
-        return; /* from the process of a former cluster */
+    /* The process of a former log matters only if it cannot save its keys. */
+    if (c->frames == NULL) {
+        if (type == FRAME_FAILURE)
+            log_error(LOG_CLUSTER, "%.*s", (int)content.len,
+                      (const char *)content.ptr);
+        return;
+    }
     if (type == FRAME_SEND) {
         memcpy(&id, content.ptr, sizeof id);
         memcpy(&to, content.ptr + sizeof id, sizeof to);
@@ -492,6 +558,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         take_change(c, content);
     } else if (type == FRAME_AHEAD) {
         comparison_set_result(c, KEYS_AHEAD);
+    } else if (type == FRAME_LOSSES) {
+        take_losses(c, content);
     } else if (type == FRAME_LOG) {
         take_log(content);
     } else if (type == FRAME_FAILURE) {
@@ -542,6 +610,18 @@ static void request_close(struct consensus *c)
                            (struct slice){0}, (struct slice){0});
 }
 
+/* Stop using the process, which saves its keys and exits. `type` is one of the frames that end it. */
+static void dismiss_process(struct consensus *c, enum frame_type type)
+{
+    if (c->frames != NULL) {
+        (void)!frames_send(c->frames, type, (struct slice){0},
+                           (struct slice){0});
+        c->ending = c->frames;
+    }
+    c->frames = NULL;
+    detach_process(c);
+}
+
 static enum err spawn_process(struct consensus *c, int fd)
 {
     char number[16], name[] = "firnd", flag[] = PROCESS_FLAG;
@@ -579,6 +659,7 @@ static enum err open_process(struct consensus *c)
                                   .node = c->cfg.self,
                                   .is_first = c->member.is_first,
                                   .must_truncate = c->must_truncate,
+                                  .losses_hint = c->discards.hint,
                                   .election_ms = c->election_ms,
                                   .heartbeat_ms = HEARTBEAT_MS,
                                   .level = c->level};
@@ -608,7 +689,7 @@ static enum err open_process(struct consensus *c)
 
 static void start_process(struct consensus *c)
 {
-    char recovery[PATH_MAX + 16];
+    char recovery[FILE_PATH_SIZE];
     struct member_status *s;
     enum err e;
 
@@ -619,6 +700,7 @@ static void start_process(struct consensus *c)
     c->run = rng_u64();
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         comparison_forget(s);
+    c->split.leader_until_ms = 0;
     c->grace_limit_ms = 0;
     c->has_started = false;
     c->exit_reason[0] = '\0';
@@ -683,7 +765,7 @@ void consensus_begin_epoch(struct consensus *c, uint64_t epoch)
 uint64_t consensus_saved_revision(const struct consensus *c)
 {
     uint64_t revision = max_u64(c->state.revision, c->state.tail_revision);
-    char path[PATH_MAX + 16];
+    char path[FILE_PATH_SIZE];
 
     if (revision > 0 || c->has_former_data)
         return revision;
@@ -702,7 +784,11 @@ void consensus_retire(struct consensus *c, uint64_t epoch, const char *why)
         if (s->epoch < epoch)
             s->responded_ms = 0;
     log_warn(LOG_CLUSTER, "this node rejoins Raft: %s", why);
-    detach_process(c);
+    if (c->comparison.result == KEYS_AHEAD)
+        c->discards.hint = LOSSES_AHEAD;
+    else if (split_exists(c))
+        c->discards.hint = LOSSES_SPLIT;
+    dismiss_process(c, FRAME_DISCARD);
     c->member.id = 0;
     c->member.epoch = epoch;
     c->member.is_first = false;
@@ -723,6 +809,7 @@ static void on_exit_code(struct consensus *c, int status)
         log_error(LOG_CLUSTER, "the recovery has failed, because the keys were "
                                "not saved; the Raft log is unchanged");
         c->next_epoch = 0;
+        c->history = (struct recovery_history){.failed_ms = clock_mono_ms()};
     }
     if (c->next_epoch != 0) {
         consensus_begin_epoch(c, max_u64(c->next_epoch, c->member.epoch + 1));
@@ -1736,6 +1823,29 @@ static void read_id(struct consensus *c, struct cursor *in,
         m->id = id;
 }
 
+/* Add what a recovery needs to `a`, the response to a poll, and send it. */
+static void serve_survey(struct consensus *c, struct stream *s,
+                         struct raft_response a, uint8_t flags)
+{
+    struct recovered_log recent = recovery_recent_log(c);
+    const uint64_t fields[] = {htole64(recovery_log_term(c)),
+                               htole64(recent.epoch), htole64(recent.revision)};
+    uint8_t trailer[sizeof flags + sizeof fields];
+
+    if (recovery_is_loading(c)) {
+        stream_reset(s, 0); /* the member repeats its poll */
+        return;
+    }
+    log_info(LOG_CLUSTER, "another member prepares a recovery");
+    trailer[0] = flags | (recovery_can_serve(c) ? RAFT_FLAG_CAN_RECOVER : 0) |
+                 (split_exists(c) ? RAFT_FLAG_SPLIT : 0);
+    memcpy(trailer + sizeof flags, fields, sizeof fields);
+    a.entries = (struct slice){trailer, sizeof trailer};
+    a.result.revision = recovery_offer(c);
+    a.result.key_revision = recovery_known_epoch(c);
+    send_response(c, s, &a);
+}
+
 static void serve_request(struct consensus *c, struct stream *s,
                           struct member_status *m, uint8_t kind,
                           struct slice content)
@@ -1744,7 +1854,7 @@ static void serve_request(struct consensus *c, struct stream *s,
     struct node_id left;
     struct cursor in;
     uint64_t id;
-    uint8_t trailer[1 + sizeof(uint64_t)]; /* flags; the log term in a survey */
+    uint8_t flags;
 
     cursor_init(&in, content.ptr, content.len);
     switch (kind) {
@@ -1767,8 +1877,10 @@ static void serve_request(struct consensus *c, struct stream *s,
         a.result.has_more = has_server(c, &left);
         break;
     case RAFT_REQUEST_LEADER:
-        if (cursor_u64le(&in, &id))
-            read_flags(&in, m);
+        if (!cursor_u64le(&in, &id))
+            break;
+        read_flags(&in, m);
+        a.result.has_more = id != 0 && id == m->server_id;
         break;
     case RAFT_REQUEST_COMPARE:
         serve_comparison(c, s, m, content);
@@ -1778,7 +1890,7 @@ static void serve_request(struct consensus *c, struct stream *s,
         send_response(c, s, &a);
         return;
     case RAFT_REQUEST_RECOVER:
-        a.result.status = recovery_serve(c, m, content);
+        a.result.status = recovery_serve(c, m, content, &a.result.key_revision);
         send_response(c, s, &a);
         return;
     default:
@@ -1787,25 +1899,13 @@ static void serve_request(struct consensus *c, struct stream *s,
     }
     if (c->frames == NULL || !c->state.is_leader)
         a.result.status = ERR_UNREACHABLE;
-    trailer[0] = response_flags(c, m);
-    a.entries = (struct slice){trailer, 1};
+    flags = response_flags(c, m);
+    a.entries = (struct slice){&flags, sizeof flags};
     a.result.revision = c->state.revision;
-    if (status_is_permanent(m) && status_has_flag(m, RAFT_FLAG_SURVEY)) {
-        uint64_t term = htole64(recovery_log_term(c));
-
-        if (recovery_is_loading(c)) {
-            stream_reset(s, 0); /* the member repeats its poll */
-            return;
-        }
-        log_info(LOG_CLUSTER, "another member prepares a recovery");
-        memcpy(trailer + 1, &term, sizeof term);
-        a.entries.len = sizeof trailer;
-        a.result.revision = consensus_saved_revision(c);
-        a.result.key_revision = recovery_known_epoch(c);
-        if (recovery_can_serve(c))
-            trailer[0] |= RAFT_FLAG_CAN_RECOVER;
-    }
-    send_response(c, s, &a);
+    if (status_is_permanent(m) && status_has_flag(m, RAFT_FLAG_SURVEY))
+        serve_survey(c, s, a, flags);
+    else
+        send_response(c, s, &a);
     /* One tick serves the polls of all consumers that are listed or must wait. */
     if (kind == RAFT_REQUEST_LEADER ||
         (status_is_light(c, m) &&
@@ -1882,6 +1982,16 @@ static bool is_demoted_leader(const struct consensus *c)
     return c->state.is_leader && status_is_consumer(statuses_self(c));
 }
 
+/* A sole voter is about to elect itself. The leader of another log (split.c) must not add it. */
+static bool is_sole_voter(const struct consensus *c)
+{
+    const struct member_status *self = statuses_self(c);
+    struct node_id voters[CONSENSUS_VOTERS_MAX];
+
+    return status_is_permanent(self) && status_is_voter(self) &&
+           consensus_get_voters(c, voters) == 1;
+}
+
 static void reconcile(struct consensus *c)
 {
     const struct member_status *leader;
@@ -1907,8 +2017,11 @@ static void reconcile(struct consensus *c)
         if (c->state.is_leader && c->change.number == 0)
             change_servers(c);
         polls_publish_flags(c);
+        split_poll(c);
     } else if (c->has_started) {
-        polls_search(c, RAFT_REQUEST_JOIN, may_create_log(c));
+        polls_search(c,
+                     is_sole_voter(c) ? RAFT_REQUEST_LEADER : RAFT_REQUEST_JOIN,
+                     may_create_log(c));
         accept_appointment(c);
     }
     /* Its messages start the comparisons with a leader, unless that leader is in an earlier epoch. */
@@ -1956,7 +2069,7 @@ static bool is_settled(const struct consensus *c)
     if (!c->is_in_cluster)
         return c->pid == 0;
     return c->state.has_leader && c->left == NULL && consensus_flags(c) == 0 &&
-           !c->is_batch_waiting;
+           c->recovery.done == NULL && !c->is_batch_waiting;
 }
 
 /* A tick visits every member, and all consumers may be searching for the leader at once. Their
@@ -1982,6 +2095,7 @@ static void on_reconcile_timer(struct timer *t, void *arg)
 
     reap_process(c);
     statuses_tick(c);
+    expire_discarded(c);
     adapt_election_timeout(c);
     reconcile(c);
     if (links_tick(c) || !is_settled(c)) {
@@ -2005,16 +2119,14 @@ static void leave_cluster(struct consensus *c)
     c->is_in_cluster = false;
     fail_local_calls(c, ERR_UNSUPPORTED);
     recovery_finish(c, ERR_UNSUPPORTED);
-    request_close(c);
-    if (c->frames != NULL)
-        c->ending = c->frames;
-    c->frames = NULL;
-    detach_process(c);
+    dismiss_process(c, c->next_epoch != 0 ? FRAME_RECOVER : FRAME_CLOSE);
     statuses_clear(c);
     c->search.began_ms = 0;
     c->member = (struct raft_member){0};
     c->has_former_data = true;
     c->comparison = (struct key_comparison){0};
+    c->history = (struct recovery_history){0};
+    c->discards = (struct key_discards){0};
     c->inherited_epoch = c->announce_until_ms = 0;
     c->hinted_voters_len = 0;
     c->is_founder = c->has_heir = c->has_hint = false;
@@ -2047,6 +2159,9 @@ void consensus_enter(struct consensus *c, const struct hash *cluster,
     c->is_in_cluster = true;
     c->member.cluster = *cluster;
     statuses_refresh(c);
+    if (c->had_member_state)
+        c->discards.file = discarded_find(c->dir);
+    expire_discarded(c);
     c->is_founder = is_new;
     reconcile(c);
 }

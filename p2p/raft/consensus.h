@@ -145,6 +145,21 @@ struct consensus_keys {
 bool consensus_keys_are_newer(const struct consensus_keys *a,
                               const struct consensus_keys *b);
 
+/* Iterate over the leaders of other logs in this node's epoch, which were recovered separately. Start
+ * with *it = 0; returns false at the end. */
+bool consensus_next_rival(const struct consensus *c, size_t *it,
+                          struct consensus_keys *out);
+
+/* The changes that this node has recently lost in a recovery. */
+struct consensus_discarded {
+    const char *dir, *name; /* of their file; borrowed */
+    /* Why the file is not written yet. `name` is then that of a file with all former keys. */
+    enum err error;
+};
+/* Returns false if there are none, or if the operator has removed the file. */
+bool consensus_get_discarded(const struct consensus *c,
+                             struct consensus_discarded *out);
+
 struct consensus_recovery {
     /* For ERR_UNSUPPORTED, ERR_ACCESS, ERR_EXISTS, ERR_IO and ERR_BUSY. */
     struct errmsg em;
@@ -154,17 +169,24 @@ struct consensus_recovery {
     /* For ERR_CONFLICT: the newest keys of the ephemeral members, and of the permanent members that
      * cannot create the log on request. At least one of them is newer than `usable`. */
     struct consensus_keys ephemeral, permanent;
-    struct consensus_loss *losses; /* for ERR_OK */
+    /* The other fields are for ERR_OK. */
+    struct consensus_loss *losses;
     size_t losses_len;
+    struct node_id *unresponsive; /* the permanent members that took no part */
+    size_t unresponsive_len;
+    bool was_split; /* the cluster had several logs in one epoch */
+    /* Another request has started this recovery, and lists its losses. */
+    bool is_merged;
 };
 
 /* Create a new Raft log after the majority of the voters is permanently lost, or after keys have
  * diverged. The log starts with the newest keys of any member that responds. With `is_forced`, the keys
- * of members that cannot create the log are ignored.
+ * of members that cannot create the log are ignored. Concurrent calls, on any members that reach each
+ * other, share one recovery.
  * `done` runs once, within 15 seconds, and may run inside the call. `r` is borrowed.
  *   ERR_UNSUPPORTED  this node is not in a cluster
  *   ERR_ACCESS       this node is a consumer
- *   ERR_EXISTS       the cluster has a leader, and no node is ahead or differs
+ *   ERR_EXISTS       the cluster has one leader, and no node is ahead or differs
  *   ERR_IO           Raft cannot run on this node
  *   ERR_CONFLICT     a member that cannot create the log has the newest keys
  *   ERR_REFUSED      the member with the usable keys has refused to create the log

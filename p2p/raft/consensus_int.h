@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "raft/consensus.h"
+#include "raft/discarded.h"
 #include "raft/lineage.h"
 
 struct conn;
@@ -44,13 +45,14 @@ struct process_call {
  * which is appended to the requests LEADER and JOIN and to their responses. Nodes of feature level
  * 1 ignore that byte. The values are part of the protocol. */
 enum raft_flag {
-    RAFT_FLAG_FAILED = 1,      /* the sender's process cannot run */
-    RAFT_FLAG_UNFIT = 2,       /* the sender should not stay a voter */
-    RAFT_FLAG_FULL = 4,        /* the leader (sender) lacks disk space */
-    RAFT_FLAG_CAN_BEGIN = 8,   /* the sender runs Raft but knows no log */
-    RAFT_FLAG_BEGIN = 16,      /* the requester must create the log */
-    RAFT_FLAG_SURVEY = 32,     /* the requester prepares a recovery */
-    RAFT_FLAG_CAN_RECOVER = 64 /* the responder serves RAFT_REQUEST_RECOVER */
+    RAFT_FLAG_FAILED = 1,       /* the sender's process cannot run */
+    RAFT_FLAG_UNFIT = 2,        /* the sender should not stay a voter */
+    RAFT_FLAG_FULL = 4,         /* the leader (sender) lacks disk space */
+    RAFT_FLAG_CAN_BEGIN = 8,    /* the sender runs Raft but knows no log */
+    RAFT_FLAG_BEGIN = 16,       /* the requester must create the log */
+    RAFT_FLAG_SURVEY = 32,      /* the requester prepares a recovery */
+    RAFT_FLAG_CAN_RECOVER = 64, /* the responder serves RAFT_REQUEST_RECOVER */
+    RAFT_FLAG_SPLIT = 128 /* the responder to a survey knows a second log */
 };
 
 /* The claims between a member and this node; see claims.c. */
@@ -63,8 +65,15 @@ struct member_claim {
     uint64_t send_ms;             /* the earliest time of the next request */
 };
 
+/* A log that a member has created by a recovery, or is creating. */
+struct recovered_log {
+    uint64_t epoch;    /* 0: none */
+    uint64_t revision; /* of the keys from which it continues */
+};
+
 /* The latest information about a member, mostly from its responses. */
 struct member_status {
+    struct consensus *c;
     struct node_id node;
     struct consensus_member member;
     uint64_t server_id; /* its id in the server list; 0: it is not listed */
@@ -95,8 +104,10 @@ struct member_status {
     /* The latest response to a request with RAFT_FLAG_SURVEY: when that request was sent, the
      * revision from which the member would recover, and its recovery_known_epoch(). */
     uint64_t surveyed_ms, saved_revision, known_epoch;
-    uint64_t log_term; /* its recovery_log_term() */
+    uint64_t log_term;              /* its recovery_log_term() */
+    struct recovered_log recovered; /* its recovery_recent_log() */
     bool can_recover;  /* that response had RAFT_FLAG_CAN_RECOVER */
+    bool knows_split;  /* it had RAFT_FLAG_SPLIT */
     bool is_surveying; /* `request` has that flag */
     /* Since when this node, as the leader, has seen the member without interruption; 0: absent. */
     uint64_t present_since_ms;
@@ -104,6 +115,11 @@ struct member_status {
     bool is_compared;    /* as the leader, on its current connection */
     uint64_t compare_ms; /* when the next comparison with it is due */
     struct member_claim claim;
+    struct {
+        struct raft_request *request;
+        uint64_t seen_ms; /* when it last led another log; 0: it does not */
+        uint64_t epoch, revision;
+    } rival; /* see split.c */
     struct {
         uint64_t next_id_ms, next_write_ms; /* the earliest times */
         /* Since `ahead_ms`, the consumer has claimed a higher term than this one. */
@@ -131,12 +147,38 @@ struct key_comparison {
     bool has_dropped;      /* a message of the leader, since the last request */
 };
 
+/* The state of split.c. */
+struct log_split {
+    uint64_t poll_ms;      /* when the next polls are due */
+    struct node_id leader; /* the sender of the last message of a leader */
+    uint64_t leader_until_ms;
+};
+
+/* This node's part in earlier recoveries, whoever has requested them. */
+struct recovery_history {
+    struct recovered_log log; /* the latest that this node has begun */
+    uint64_t began_ms;
+    uint64_t failed_ms; /* when it could not save its keys; 0: never */
+    uint64_t offered_revision, offered_until_ms; /* see recovery_offer() */
+};
+
+/* The changes that this node has lost; see discarded.h. */
+struct key_discards {
+    struct discarded_file file; /* only while it is reported */
+    enum err error;             /* from FRAME_LOSSES */
+    enum losses_hint hint;
+};
+
 /* A call of consensus_recover(). */
 struct key_recovery {
     consensus_recovered_fn *done; /* NULL: there is no such call */
     void *arg;
     bool is_forced;
     uint64_t began_ms;
+    bool has_seen_leader;
+    bool has_source; /* `outcome.usable` is a candidate */
+    /* The highest epoch that any member has known during the survey, and since when. */
+    uint64_t known_epoch, known_ms;
     struct raft_request *request; /* to the member that has newer keys */
     uint64_t epoch;               /* that this node is beginning; 0: none yet */
     uint64_t
@@ -195,6 +237,9 @@ struct consensus {
     bool is_batch_waiting;
     uint64_t next_epoch; /* to begin once the process exits; 0: none */
     struct key_recovery recovery;
+    struct recovery_history history;
+    struct key_discards discards;
+    struct log_split split;
     struct key_comparison comparison;
     struct process_call latest_keys; /* for this node's claim */
     uint64_t announce_until_ms;      /* see claims_announce() */
@@ -259,7 +304,7 @@ enum raft_request_kind {
     RAFT_REQUEST_LEADER = 3,  /* a poll for the current leader */
     RAFT_REQUEST_JOIN = 4,    /* the sender's Raft id */
     RAFT_REQUEST_LEAVE = 5,   /* the node id of the leaving member */
-    RAFT_REQUEST_RECOVER = 6, /* the highest epoch that the sender knows */
+    RAFT_REQUEST_RECOVER = 6, /* see delegate_recovery() */
     RAFT_REQUEST_COMPARE = 7, /* struct comparison_request */
     RAFT_REQUEST_CLAIM = 8    /* see claims.c */
 };
@@ -401,16 +446,36 @@ ERR_RESULT enum err claims_serve(struct consensus *c,
 bool claims_get(const struct consensus *c, const struct member_status *s,
                 struct consensus_claim *out);
 
+/* ---- a second log in one epoch (split.c) ----------------------------------*/
+
+/* Poll the members outside this node's log, if that is due. Call this periodically. */
+void split_poll(struct consensus *c);
+/* Judge a response to the request LEADER. */
+void split_note_response(struct member_status *s,
+                         const struct raft_response *a);
+/* Does the member lead another log in this node's epoch? */
+bool split_is_rival(const struct consensus *c, const struct member_status *s);
+/* Does any member? */
+bool split_exists(const struct consensus *c);
+/* Returns false for a message from the leader of another log. `id` is the sender's Raft id. */
+bool split_admits(struct consensus *c, const struct member_status *from,
+                  uint64_t id, struct slice message);
+
 /* ---- recovery (recovery.c) ------------------------------------------------*/
 
 /* Continue a pending call of consensus_recover(). Call this periodically. */
 void recovery_advance(struct consensus *c);
 /* End that call, if there is one. */
 void recovery_finish(struct consensus *c, enum err e);
-/* Handle the request RECOVER. ERR_REFUSED: nothing was done. */
+/* Handle the request RECOVER, and return the epoch of the new log in `out`.
+ * ERR_REFUSED: nothing was done. */
 ERR_RESULT enum err recovery_serve(struct consensus *c,
                                    const struct member_status *from,
-                                   struct slice content);
+                                   struct slice content, uint64_t *out);
+/* The revision that this node reports to a survey. */
+uint64_t recovery_offer(struct consensus *c);
+/* The log that this node has begun so recently that a further request shares that recovery. */
+struct recovered_log recovery_recent_log(const struct consensus *c);
 /* Is the process about to report what its log contains? */
 bool recovery_is_loading(const struct consensus *c);
 /* The term of the last log entry; 0 if a recovery would not take the keys from the log. */

@@ -24,6 +24,15 @@
 
 /* ---- one request ----------------------------------------------------------*/
 
+/* A leader must not add the servers of another log (split.c) to its own. A member without a leader
+ * sends its id with JOIN. */
+static bool may_be_other_log(const struct consensus *c,
+                             const struct raft_response *a)
+{
+    return c->state.is_leader && a->epoch == c->member.epoch &&
+           !(a->has_leader && node_id_equal(&a->leader, &c->cfg.self));
+}
+
 static void on_poll_response(enum err e, const struct raft_response *a,
                              void *arg)
 {
@@ -38,7 +47,8 @@ static void on_poll_response(enum err e, const struct raft_response *a,
         s->has_leader = false;
         return;
     }
-    s->id = a->id;
+    if (!may_be_other_log(s->c, a))
+        s->id = a->id;
     s->epoch = a->epoch;
     s->responded_ms = clock_mono_ms();
     s->leader = a->leader;
@@ -54,8 +64,15 @@ static void on_poll_response(enum err e, const struct raft_response *a,
         cursor_init(&in, a->entries.ptr, a->entries.len);
         if (!cursor_u8(&in, &flags) || !cursor_u64le(&in, &s->log_term))
             s->log_term = 0;
+        if (!cursor_u64le(&in, &s->recovered.epoch) ||
+            !cursor_u64le(&in, &s->recovered.revision) ||
+            s->recovered.epoch > a->result.key_revision ||
+            s->recovered.revision > INT64_MAX)
+            s->recovered = (struct recovered_log){0};
+        split_note_response(s, a);
         s->known_epoch = a->result.key_revision;
         s->can_recover = (s->flags & RAFT_FLAG_CAN_RECOVER) != 0;
+        s->knows_split = (s->flags & RAFT_FLAG_SPLIT) != 0;
         s->surveyed_ms = s->requested_ms;
         s->saved_revision = a->result.revision;
     }

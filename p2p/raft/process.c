@@ -23,6 +23,7 @@
 #include "base/workers.h"
 #include "crypto/hash.h"
 #include "raft/consumer_keys.h"
+#include "raft/losses.h"
 #include "raft/process_int.h"
 #include "raft/raft_message.h"
 
@@ -266,6 +267,12 @@ void process_fail(struct raft_process *proc, enum process_exit code,
 void process_report_ahead(struct raft_process *proc)
 {
     send_frame(proc, FRAME_AHEAD, (struct slice){0}, (struct slice){0});
+}
+
+void process_report_losses(struct raft_process *proc, enum err e)
+{
+    send_frame(proc, FRAME_LOSSES, process_bytes(&e, sizeof e),
+               (struct slice){0});
 }
 
 static void on_log(enum log_level level, const char *subject,
@@ -756,6 +763,21 @@ static bool propose_command(struct raft_process *proc,
     return is_taken;
 }
 
+/* See losses.h. */
+static bool propose_record(struct raft_process *proc)
+{
+    char key[sizeof LOSSES_RECORD_PREFIX + 20], value[24];
+
+    snprintf(key, sizeof key, LOSSES_RECORD_PREFIX "%" PRIu64, proc->cfg.id);
+    snprintf(value, sizeof value, "%" PRIu64, kv_revision(proc->old));
+    return propose_command(
+        proc, &(struct kv_command){.kind = KV_PUT,
+                                   .has_reserve =
+                                       proc->cfg.level >= FEATURE_LEVEL_FLEET,
+                                   .key = slice_of_string(key),
+                                   .value = slice_of_string(value)});
+}
+
 /* After a recovery, the first leader copies the old keys into the new log. The number of pending
  * writes is limited, so each completed write calls this function again. */
 static void import_old_keys(struct raft_process *proc)
@@ -777,6 +799,11 @@ static void import_old_keys(struct raft_process *proc)
                                .has_reserve =
                                    proc->cfg.level >= FEATURE_LEVEL_FLEET};
 
+        if (proc->old_next - 1 == kv_len(proc->old)) {
+            if (!propose_record(proc))
+                return;
+            proc->old_next++;
+        }
         if (e == NULL && proc->writes.len > 0)
             return;
         if (e == NULL) {
@@ -1186,6 +1213,21 @@ uint64_t process_read_revision(const char *path)
     return revision;
 }
 
+enum err process_read_keys(const char *path, struct kv **out)
+{
+    const size_t head = HASH_SIZE + sizeof(uint64_t);
+    struct buf file;
+    enum err e = kv_new(out);
+
+    buf_init(&file, STATE_BYTES_MAX);
+    if (e == ERR_OK)
+        e = read_state(path, &file);
+    if (e == ERR_OK && file.len > head)
+        e = kv_restore(*out, file.ptr + head, file.len - head);
+    buf_clear(&file);
+    return e;
+}
+
 /* Keep the keys of an earlier log for import_old_keys(). */
 static enum err keep_old(struct raft_process *proc, struct slice bytes)
 {
@@ -1332,6 +1374,11 @@ static void save_for_recovery(struct raft_process *proc)
         e = kv_save(kv, &out);
     if (e == ERR_OK && proc->old == NULL && kv_revision(kv) > 0)
         e = write_state(&out, path);
+    /* The node would delete the log next. */
+    if (e == ERR_NO_SPACE && proc->is_discarding) {
+        process_delete_log(proc);
+        e = write_state(&out, path);
+    }
     if (e != ERR_OK)
         process_fail(proc, PROCESS_FAILED, "Raft cannot write %s: %s", path,
                      err_text(e));
@@ -1387,6 +1434,7 @@ static void on_timer(struct timer *t, void *arg)
     expire_leases(proc, clock_mono_ms());
     (void)process_check_space(proc);
     process_rehash_keys(proc, now);
+    process_list_losses(proc, now);
     if (now - proc->trimmed_ms >= HEAP_TRIM_MS) {
         proc->trimmed_ms = now;
         heap_trim();
@@ -1651,7 +1699,7 @@ static void on_member(struct raft_process *proc, enum frame_type type,
 
     if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER) {
         status = ERR_UNREACHABLE;
-    } else if (proc->is_changing) {
+    } else if (proc->is_changing || proc->old != NULL) {
         status = ERR_BUSY;
     } else if (type == FRAME_MEMBER && needs_own_entry(proc, content)) {
         process_barrier(proc);
@@ -1730,7 +1778,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         rest = process_bytes(content.ptr + sizeof number,
                              content.len - sizeof number);
     }
-    proc->is_recovering |= type == FRAME_RECOVER;
+    proc->is_discarding |= type == FRAME_DISCARD;
+    proc->is_recovering |= type == FRAME_RECOVER || type == FRAME_DISCARD;
     if (type == FRAME_OPEN)
         on_open(proc, content);
     else if (type == FRAME_RECEIVE || type == FRAME_LIGHT_ACK)
@@ -1759,7 +1808,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         memcpy(&proc->cfg.level, content.ptr, sizeof proc->cfg.level);
     else if (type == FRAME_ELECTION)
         set_election_timeout(proc, content);
-    else if (type == FRAME_CLOSE || type == FRAME_RECOVER)
+    else if (type == FRAME_CLOSE || type == FRAME_RECOVER ||
+             type == FRAME_DISCARD)
         on_close(proc);
 }
 

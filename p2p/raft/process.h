@@ -28,6 +28,7 @@
 #include "base/buf.h"
 #include "crypto/id.h"
 #include "raft/kv.h"
+#include "raft/losses.h"
 
 #define PROCESS_MAX_WRITES 1024 /* pending at a time */
 #define PROCESS_MAX_READS 4096
@@ -62,6 +63,7 @@
     X(16, POSITION)  /* number; the result has a struct lineage_position */    \
     X(17, COMPARE)   /* number, such a struct; key_revision is the verdict */  \
     X(18, LATEST)    /* number; the result has entries without values */       \
+    X(19, DISCARD)   /* as RECOVER; the log may be deleted to free space */    \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
     X(21, RESULT)  /* struct consensus_result, entries */                      \
@@ -69,7 +71,8 @@
     X(23, CHANGE)  /* one change of a key */                                   \
     X(24, LOG)     /* level, text */                                           \
     X(25, FAILURE) /* the reason for exiting; the last frame */                \
-    X(26, AHEAD)   /* the leader lacks commands that were applied here */
+    X(26, AHEAD)   /* the leader lacks commands that were applied here */      \
+    X(27, LOSSES)  /* enum err: the outcome of listing them; see discarded.h */
 
 enum frame_type {
 #define FRAME_ENUM(number, name) FRAME_##name = (number),
@@ -86,6 +89,7 @@ struct process_config {
      * node sets this flag each time it starts the process, until the process has reported
      * process_state.is_complete. */
     bool is_first;
+    enum losses_hint losses_hint;
     uint64_t first_revision; /* of that log, at least; 0 in a new cluster */
     /* The last process that started Raft has failed to truncate the log. Raft starts again only when
      * the disk allows that. */

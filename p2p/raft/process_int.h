@@ -112,7 +112,9 @@ struct raft_process {
 
     struct list tail;               /* struct tail_command, by index */
     uint64_t tail_index, tail_term; /* of the last loaded or appended entry */
-    bool is_recovering;             /* FRAME_RECOVER has arrived */
+    bool is_recovering; /* FRAME_RECOVER or FRAME_DISCARD has arrived */
+    bool is_discarding; /* the latter */
+    uint64_t losses_ms; /* when process_list_losses() is due */
 
     struct kv *old;  /* keys to import from an earlier log, or NULL */
     size_t old_next; /* 1 + the next index in `old`; 0: not started */
@@ -141,6 +143,8 @@ _Noreturn void process_fail(struct raft_process *proc, enum process_exit code,
 
 /* Send FRAME_AHEAD. */
 void process_report_ahead(struct raft_process *proc);
+/* Send FRAME_LOSSES. */
+void process_report_losses(struct raft_process *proc, enum err e);
 
 /* Apply a committed log entry to the keys. */
 void process_apply(struct raft_process *proc, uint64_t index,
@@ -155,6 +159,10 @@ ERR_RESULT enum err process_save(const struct raft_process *proc,
 /* Restore the output of process_save(), unless that output is older than the current state. */
 ERR_RESULT enum err process_restore(struct raft_process *proc,
                                     struct slice bytes);
+
+/* Read a file such as "state". One that is missing or damaged has no keys. The caller frees `*out`,
+ * also after an error. */
+ERR_RESULT enum err process_read_keys(const char *path, struct kv **out);
 
 /* ---- commands that are not applied yet (process_tail.c) --------------------*/
 
@@ -187,6 +195,13 @@ raft_term process_term_of(const struct raft_process *proc, raft_index index);
 /* Returns false if the message contradicts committed entries. May call process_fail(). */
 bool process_accepts_message(struct raft_process *proc,
                              const struct raft_message *m);
+
+/* ---- changes that a recovery discards (process_losses.c) -------------------*/
+
+/* Delete the files of libraft. The process must exit afterwards. */
+void process_delete_log(const struct raft_process *proc);
+/* Save what the former keys have lost, once the new ones are complete. Call this periodically. */
+void process_list_losses(struct raft_process *proc, uint64_t now_ms);
 
 /* ---- new non-voters (process_standbys.c) -----------------------------------*/
 

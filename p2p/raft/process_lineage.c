@@ -5,11 +5,10 @@
  * conflict with committed ones, libraft 0.22.1 frees them both in recvAppendEntries() and in
  * recvCb(). After a restart, libraft has forgotten its commit index and replaces the entries, while
  * the keys keep the effects of the former ones. */
-#include <fnmatch.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/minmax.h"
+#include "raft/losses.h"
 #include "raft/process_int.h"
 #include "raft/snapshot.h"
 
@@ -66,21 +65,6 @@ struct lineage_position process_position(struct raft_process *proc)
 
 /* ---- the latest changes ---------------------------------------------------*/
 
-/* The nodes write the other own keys again without an operator. */
-static bool is_set_by_operator(struct slice key)
-{
-    static const char *const patterns[] = {
-        KV_OWN_PREFIX "channels/*/*", KV_OWN_PREFIX "configs/*",
-        KV_OWN_PREFIX "rollouts/*/*", KV_OWN_PREFIX "labels/*"};
-    char text[KV_KEY_MAX + 1];
-
-    snprintf(text, sizeof text, "%.*s", (int)key.len, (const char *)key.ptr);
-    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
-        if (fnmatch(patterns[i], text, FNM_PATHNAME) == 0)
-            return true;
-    return slice_has_prefix(key, slice_of_string(KV_OWN_PREFIX "settings/"));
-}
-
 size_t process_find_latest(const struct raft_process *proc, bool is_own,
                            struct kv_entry out[static PROCESS_LATEST_KEYS])
 {
@@ -92,9 +76,8 @@ size_t process_find_latest(const struct raft_process *proc, bool is_own,
 
         while (at > 0 && out[at - 1].revision < e->revision)
             at--;
-        if (at == PROCESS_LATEST_KEYS || e->ttl_ms != 0 ||
-            kv_is_own(e->key) != is_own ||
-            (is_own && !is_set_by_operator(e->key)))
+        if (at == PROCESS_LATEST_KEYS || kv_is_own(e->key) != is_own ||
+            !losses_is_lasting(e))
             continue;
         len += len < PROCESS_LATEST_KEYS;
         memmove(out + at + 1, out + at, (len - 1 - at) * sizeof *out);

@@ -290,7 +290,9 @@ static bool has_lost_entries(struct raft_link *l, const struct raft_head *h)
         l->term = l->last_index = 0;
     l->id = h->from;
     l->run = h->run;
-    if (m != NULL && !status_is_consumer(m))
+    /* A leader would add an unlisted sender, which may lead another log (split.c). */
+    if (m != NULL && !status_is_consumer(m) &&
+        (!l->c->state.is_leader || h->from == m->server_id))
         m->id = h->from;
     return false;
 }
@@ -391,6 +393,7 @@ static void deliver_message(struct raft_in *in, struct slice message)
     if (l == NULL || m == NULL || !accepts_message(in, m, message) ||
         c->frames == NULL || in->to != c->member.id ||
         frames_unsent(c->frames) > RAFT_MESSAGE_MAX ||
+        !split_admits(c, m, in->from, message) ||
         !comparison_admits(c, &l->node, message))
         return;
     m->message_ms = loop_now_ms(c->cfg.loop);

@@ -42,3 +42,10 @@ void raft_skip_entries(struct raft_append_entries *a, raft_index index,
 ERR_RESULT enum err raft_split_entries(struct raft_append_entries *a,
                                        unsigned len,
                                        struct raft_append_entries *first);
+
+/* Does the encoded message have a type that only a leader sends? It need not be valid. */
+static inline bool raft_message_is_from_leader(struct slice message)
+{
+    return message.len > 0 && (message.ptr[0] == RAFT_APPEND_ENTRIES ||
+                               message.ptr[0] == RAFT_INSTALL_SNAPSHOT);
+}

@@ -1,11 +1,16 @@
 /* The recovery from a lost majority or from diverged keys. It continues with the newest keys that a
  * member still has:
  *
- *     poll all members -> one is the leader       -> refuse, unless a node is ahead or differs
- *                      -> none has newer keys     -> this node creates the log of the next epoch
- *                      -> one has newer keys      -> that member creates the log
+ *     poll all members -> one has just recovered  -> share that recovery
+ *                      -> one is the leader       -> refuse, unless a node is ahead or differs, or
+ *                                                    there is a second log (split.c)
+ *                      -> otherwise               -> the member with the newest keys creates the log
+ *                                                    of the next epoch
  *                                                    -> it cannot: refuse, unless forced to use
  *                                                       the newest keys of a member that can
+ *
+ * Every member ranks the same responses in the same order, with the lowest id first among equals.
+ * Concurrent requests therefore reach one member, which creates one log for all of them.
  *
  * A member that does not confirm the request may still have created the log. Two logs must never
  * share an epoch, so the requester saves the delegated epoch and reports it to later surveys.
@@ -21,8 +26,12 @@
 #include "base/minmax.h"
 #include "raft/consensus_int.h"
 
-#define SURVEY_MS 4000 /* a member that has not responded by then is lost */
+#define SURVEY_MS 4000   /* a member that has not responded by then is lost */
+#define RESURVEY_MS 2000 /* more, if a response is outdated */
 #define REQUEST_MS 8000
+#define CALL_MS (SURVEY_MS + RESURVEY_MS + REQUEST_MS)
+/* A member that could not save its keys is not chosen by others for this long. */
+#define FAILED_MS 60000
 #define NOT_NEEDED "the cluster has a majority, so it needs no recovery"
 
 static bool can_run_raft(const struct consensus *c)
@@ -30,9 +39,46 @@ static bool can_run_raft(const struct consensus *c)
     return c->failure == PROCESS_OK || c->failure == PROCESS_FAILED;
 }
 
+static bool has_failed_recently(const struct consensus *c)
+{
+    return c->history.failed_ms != 0 &&
+           clock_mono_ms() - c->history.failed_ms < FAILED_MS;
+}
+
 bool recovery_can_serve(const struct consensus *c)
 {
-    return status_is_permanent(statuses_self(c)) && can_run_raft(c);
+    return status_is_permanent(statuses_self(c)) && can_run_raft(c) &&
+           !has_failed_recently(c);
+}
+
+/* A log that has already lost its majority again needs a recovery of its own. */
+struct recovered_log recovery_recent_log(const struct consensus *c)
+{
+    const struct recovery_history *h = &c->history;
+    bool is_working = c->next_epoch == h->log.epoch ||
+                      (c->member.epoch == h->log.epoch &&
+                       (c->member.is_first || c->state.has_leader));
+
+    return is_working && c->failure == PROCESS_OK &&
+                   clock_mono_ms() - h->began_ms < CALL_MS
+               ? h->log
+               : (struct recovered_log){0};
+}
+
+/* Rival leaders keep accepting writes. Each reports one revision to all concurrent surveys, or those
+ * surveys could choose different leaders. */
+uint64_t recovery_offer(struct consensus *c)
+{
+    struct recovery_history *h = &c->history;
+    uint64_t now = clock_mono_ms();
+
+    if (!split_exists(c))
+        return consensus_saved_revision(c);
+    if (now >= h->offered_until_ms) {
+        h->offered_revision = consensus_saved_revision(c);
+        h->offered_until_ms = now + CALL_MS;
+    }
+    return h->offered_revision;
 }
 
 uint64_t recovery_known_epoch(const struct consensus *c)
@@ -61,14 +107,34 @@ static bool has_diverged(const struct consensus_claim *claim)
     return claim->agreement == KEYS_AHEAD || claim->agreement == KEYS_DIFFER;
 }
 
-static bool has_any_diverged(const struct consensus *c)
+static bool is_surveyed(const struct consensus *c,
+                        const struct member_status *s)
+{
+    return s->surveyed_ms >= c->recovery.began_ms && !status_is_consumer(s);
+}
+
+/* Does this epoch or a later one have a second log? A node that is still joining one of them knows
+ * that only from the survey. */
+static bool is_split(const struct consensus *c, uint64_t epoch)
+{
+    const struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (is_surveyed(c, s) && s->knows_split &&
+            s->epoch >= max_u64(epoch, c->member.epoch))
+            return true;
+    return c->member.epoch >= epoch && split_exists(c);
+}
+
+/* Have any keys of this epoch or a later one diverged? */
+static bool has_any_diverged(const struct consensus *c, uint64_t epoch)
 {
     struct consensus_claim claim;
 
     for (size_t it = 0; consensus_next_claim(c, &it, &claim);)
-        if (has_diverged(&claim))
+        if (has_diverged(&claim) && claim.epoch >= epoch)
             return true;
-    return false;
+    return is_split(c, epoch);
 }
 
 /* After a restore, the consumers need a moment to reconnect. */
@@ -86,13 +152,17 @@ static bool awaits_claims(const struct consensus *c)
     return false;
 }
 
-static enum err check_recovery(const struct consensus *c, bool may_have_leader,
-                               struct errmsg *em)
+static bool has_leader(const struct consensus *c)
 {
     struct consensus_info info;
 
     consensus_get_info(c, &info);
-    if (info.state == CONSENSUS_NONE) {
+    return info.has_leader;
+}
+
+static enum err check_recovery(const struct consensus *c, struct errmsg *em)
+{
+    if (!c->is_in_cluster) {
         err_set(em, "this node is not in a cluster with a member list");
         return ERR_UNSUPPORTED;
     }
@@ -101,7 +171,7 @@ static enum err check_recovery(const struct consensus *c, bool may_have_leader,
                     "another member");
         return ERR_ACCESS;
     }
-    if (info.has_leader && !may_have_leader) {
+    if (!can_run_raft(c) && has_leader(c) && !has_any_diverged(c, 0)) {
         err_set(em, NOT_NEEDED);
         return ERR_EXISTS;
     }
@@ -121,6 +191,9 @@ static void recover_here(struct consensus *c, uint64_t epoch,
 {
     log_warn(LOG_CLUSTER, "an operator started a recovery; the cluster "
                           "continues with this node's keys");
+    c->history = (struct recovery_history){
+        .log = {epoch + 1, consensus_saved_revision(c)},
+        .began_ms = clock_mono_ms()};
     consensus_begin_epoch(c, epoch + 1);
     if (may_have_leader)
         claims_announce(c);
@@ -137,26 +210,84 @@ void recovery_finish(struct consensus *c, enum err e)
     for (size_t i = 0; i < r.outcome.losses_len; i++)
         buf_clear(&r.outcome.losses[i].keys);
     free(r.outcome.losses);
+    free(r.outcome.unresponsive);
 }
 
-/* ---- the choice of the keys -----------------------------------------------*/
+/* ---- the survey -----------------------------------------------------------*/
 
-static bool is_surveyed(const struct consensus *c,
-                        const struct member_status *s)
+static void note_known_epoch(struct consensus *c)
 {
-    return s->surveyed_ms >= c->recovery.began_ms && !status_is_consumer(s);
-}
-
-static bool is_survey_complete(const struct consensus *c)
-{
+    struct key_recovery *r = &c->recovery;
+    uint64_t epoch = recovery_known_epoch(c);
     const struct member_status *s;
 
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (!is_surveyed(c, s) && !status_is_consumer(s) &&
-            !node_id_equal(&s->node, &c->cfg.self))
-            return false;
-    return !recovery_is_loading(c) && !awaits_claims(c);
+        if (is_surveyed(c, s))
+            epoch = max_u64(epoch, s->known_epoch);
+    if (epoch > r->known_epoch) {
+        r->known_epoch = epoch;
+        r->known_ms = clock_mono_ms();
+    }
 }
+
+/* A concurrent request has raised the epoch since the member responded, so the member may have begun
+ * a log. */
+static bool is_outdated(const struct consensus *c,
+                        const struct member_status *s)
+{
+    return is_surveyed(c, s) && s->known_epoch < c->recovery.known_epoch &&
+           s->surveyed_ms < c->recovery.known_ms;
+}
+
+/* A request that will be refused does not wait for offline members. */
+static bool is_awaited(const struct consensus *c, const struct member_status *s)
+{
+    const struct consensus_members *m = &c->cfg.members;
+
+    if (is_surveyed(c, s) || status_is_consumer(s) || s == statuses_self(c))
+        return false;
+    return !c->recovery.has_seen_leader || has_any_diverged(c, 0) ||
+           m->is_online(&s->node, m->arg);
+}
+
+/* Send the polls that are due. Returns true once the survey is complete, or its time is over. */
+static bool advance_survey(struct consensus *c)
+{
+    uint64_t ms = clock_mono_ms() - c->recovery.began_ms;
+    bool is_waiting =
+        ms <= SURVEY_MS && (recovery_is_loading(c) || awaits_claims(c));
+    struct member_status *s;
+
+    c->recovery.has_seen_leader |= has_leader(c);
+    note_known_epoch(c);
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        if ((ms <= SURVEY_MS && is_awaited(c, s)) ||
+            (ms <= SURVEY_MS + RESURVEY_MS && is_outdated(c, s))) {
+            is_waiting = true;
+            polls_query(c, s);
+        }
+    }
+    return !is_waiting;
+}
+
+/* ERR_NOMEM */
+static enum err list_unresponsive(struct consensus *c)
+{
+    struct consensus_recovery *out = &c->recovery.outcome;
+    const struct member_status *s;
+
+    out->unresponsive = calloc(c->statuses.len + 1, sizeof *out->unresponsive);
+    if (out->unresponsive == NULL)
+        return ERR_NOMEM;
+    /* The server list may be outdated or lost, so any permanent member may be a voter. */
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (status_is_permanent(s) && s != statuses_self(c) &&
+            !is_surveyed(c, s))
+            out->unresponsive[out->unresponsive_len++] = s->node;
+    return ERR_OK;
+}
+
+/* ---- the choice of the keys -----------------------------------------------*/
 
 /* The term comes first, as in an election: a deposed leader may have many commands that were never
  * committed, and lack acknowledged ones. */
@@ -171,10 +302,17 @@ bool consensus_keys_are_newer(const struct consensus_keys *a,
 
 /* The full members that take part in a recovery, including this node. */
 struct recovery_survey {
-    const struct member_status *leader; /* NULL: none */
-    size_t members, ahead, differing;
+    size_t members, leaders, ahead, differing;
     uint64_t epoch; /* the highest one that any node knows */
 };
+
+static bool is_leader(const struct consensus *c, const struct member_status *s)
+{
+    if (s == statuses_self(c))
+        return c->state.is_leader;
+    return is_surveyed(c, s) && s->has_leader &&
+           node_id_equal(&s->leader, &s->node);
+}
 
 static struct recovery_survey sum_up_survey(const struct consensus *c)
 {
@@ -189,11 +327,9 @@ static struct recovery_survey sum_up_survey(const struct consensus *c)
             v.epoch = max_u64(v.epoch, claim.epoch);
         if (!is_self && !is_surveyed(c, s))
             continue;
-        if (is_self ? c->state.is_leader
-                    : s->has_leader && node_id_equal(&s->leader, &s->node))
-            v.leader = s;
         v.epoch = max_u64(v.epoch, max_u64(s->epoch, s->known_epoch));
         v.members++;
+        v.leaders += is_leader(c, s);
         v.ahead += claim.agreement == KEYS_AHEAD;
         v.differing += claim.agreement == KEYS_DIFFER;
     }
@@ -211,14 +347,14 @@ static bool is_candidate(const struct consensus *c,
     (void)claims_get(c, s, &claim);
     if ((claim.agreement == KEYS_DIFFER) != (2 * v->differing > v->members))
         return false;
-    return v->leader == NULL || v->leader == s || has_diverged(&claim);
+    return v->leaders == 0 || is_leader(c, s) || has_diverged(&claim);
 }
 
-static struct consensus_keys keys_of(const struct consensus *c,
+static struct consensus_keys keys_of(struct consensus *c,
                                      const struct member_status *s)
 {
     if (s == statuses_self(c))
-        return (struct consensus_keys){s->node, consensus_saved_revision(c),
+        return (struct consensus_keys){s->node, recovery_offer(c),
                                        c->member.epoch, recovery_log_term(c)};
     return (struct consensus_keys){s->node, s->saved_revision, s->epoch,
                                    s->log_term};
@@ -234,16 +370,39 @@ static void note_keys(struct consensus *c, const struct recovery_survey *v,
                                       : &out->permanent;
     struct consensus_keys offered = keys_of(c, s);
 
-    /* Restored voters have a higher term with older keys. */
-    if (v->ahead > 0)
+    /* Restored voters have a higher term with older keys, and separate logs have unrelated terms. */
+    if (v->ahead > 0 || out->was_split)
         offered.log_term = 0;
-    if (is_candidate(c, v, s) && consensus_keys_are_newer(&offered, keys))
+    if (!is_candidate(c, v, s))
+        return;
+    if (consensus_keys_are_newer(&offered, keys) ||
+        (keys == &out->usable && !c->recovery.has_source))
         *keys = offered;
+    c->recovery.has_source |= keys == &out->usable;
+}
+
+/* The order of the ids decides among equals. A node that has just failed puts itself last, as the
+ * others do. */
+static void rank_keys(struct consensus *c, const struct recovery_survey *v)
+{
+    const struct consensus_members *m = &c->cfg.members;
+    const struct member_status *self = statuses_self(c);
+    const struct node_id *id;
+
+    c->recovery.outcome.usable.node = c->cfg.self;
+    for (size_t it = 0; (id = m->next(&it, m->arg)) != NULL;) {
+        const struct member_status *s = map_get(&c->statuses, id);
+
+        if (s != NULL &&
+            (s == self ? !has_failed_recently(c) : is_surveyed(c, s)))
+            note_keys(c, v, s);
+    }
+    if (self != NULL && has_failed_recently(c))
+        note_keys(c, v, self);
 }
 
 /* ERR_NOMEM */
-static enum err list_losses(struct consensus *c,
-                            const struct recovery_survey *v)
+static enum err list_losses(struct consensus *c)
 {
     struct consensus_recovery *out = &c->recovery.outcome;
     const struct member_status *s,
@@ -258,13 +417,15 @@ static enum err list_losses(struct consensus *c,
         struct consensus_loss *loss = &out->losses[out->losses_len];
         size_t len = claims_get(c, s, &claim) ? s->claim.keys.len : 0;
         bool is_other_side =
-            has_diverged(&kept) ? s == v->leader : has_diverged(&claim);
+            (is_leader(c, s) && (has_diverged(&kept) || out->was_split)) ||
+            (has_diverged(&claim) && !has_diverged(&kept));
         bool is_newer;
 
         loss->node = s->node;
         loss->revision = is_surveyed(c, s) ? s->saved_revision : claim.revision;
         /* A follower may have responded later than its leader. */
-        is_newer = source != v->leader && loss->revision > out->usable.revision;
+        is_newer =
+            !is_leader(c, source) && loss->revision > out->usable.revision;
         if (s == source || !(is_other_side || is_newer))
             continue;
         out->losses_len++;
@@ -273,14 +434,6 @@ static enum err list_losses(struct consensus *c,
             return ERR_NOMEM;
     }
     return ERR_OK;
-}
-
-/* Without diverged keys, no member has a leader in the former epoch. */
-static void note_new_log(struct consensus *c, uint64_t epoch)
-{
-    c->recovery.begun_epoch = epoch;
-    if (!c->recovery.has_diverged)
-        recovery_finish(c, ERR_OK);
 }
 
 static void on_delegated(enum err e, const struct raft_response *a, void *arg)
@@ -292,8 +445,10 @@ static void on_delegated(enum err e, const struct raft_response *a, void *arg)
         recovery_finish(c, ERR_TIMEOUT);
     else if (a->result.status != ERR_OK)
         recovery_finish(c, ERR_REFUSED);
+    else if (a->result.key_revision == 0) /* up to version 0.7.0 */
+        c->recovery.begun_epoch = c->member.delegated_epoch;
     else
-        note_new_log(c, c->member.delegated_epoch);
+        c->recovery.begun_epoch = a->result.key_revision;
 }
 
 static enum err delegate_recovery(struct consensus *c, uint64_t epoch)
@@ -318,10 +473,12 @@ static enum err delegate_recovery(struct consensus *c, uint64_t epoch)
              "because its keys have revision %" PRIu64
              " and this node's %" PRIu64,
              id, keys->revision, consensus_saved_revision(c));
-    buf_init(&content, sizeof epoch + 1);
+    buf_init(&content, 2 * sizeof epoch + 1);
     e = buf_add_u64le(&content, epoch);
     if (e == ERR_OK)
         e = buf_add_u8(&content, r->has_diverged);
+    if (e == ERR_OK)
+        e = buf_add_u64le(&content, keys->epoch);
     if (e == ERR_OK)
         e = links_request(c, &keys->node, RAFT_REQUEST_RECOVER,
                           (struct slice){content.ptr, content.len}, REQUEST_MS,
@@ -330,25 +487,55 @@ static enum err delegate_recovery(struct consensus *c, uint64_t epoch)
     return e;
 }
 
+/* Returns true if another request has just started a recovery, and nothing has diverged since. */
+static bool share_recovery(struct consensus *c)
+{
+    struct key_recovery *r = &c->recovery;
+    struct recovered_log latest = recovery_recent_log(c);
+    struct node_id creator = c->cfg.self;
+    uint64_t epoch = c->member.epoch;
+    const struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        if (!is_surveyed(c, s) || !status_is_permanent(s))
+            continue;
+        epoch = max_u64(epoch, s->epoch);
+        if (s->recovered.epoch > latest.epoch) {
+            latest = s->recovered;
+            creator = s->node;
+        }
+    }
+    if (latest.epoch == 0 || latest.epoch < epoch ||
+        has_any_diverged(c, latest.epoch))
+        return false;
+    r->outcome.usable =
+        (struct consensus_keys){.node = creator, .revision = latest.revision};
+    r->outcome.is_merged = true;
+    r->begun_epoch = latest.epoch;
+    return true;
+}
+
 static void choose_keys(struct consensus *c)
 {
     struct consensus_recovery *out = &c->recovery.outcome;
     struct recovery_survey v = sum_up_survey(c);
-    const struct member_status *s = statuses_self(c);
     uint64_t epoch = v.epoch;
     enum err e = ERR_OK;
 
-    c->recovery.has_diverged = has_any_diverged(c);
-    out->usable.node = c->cfg.self;
-    if (s != NULL)
-        note_keys(c, &v, s);
-    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (is_surveyed(c, s))
-            note_keys(c, &v, s);
-    if (v.leader != NULL && !c->recovery.has_diverged) {
+    c->recovery.has_diverged = has_any_diverged(c, 0);
+    if (list_unresponsive(c) != ERR_OK) {
+        recovery_finish(c, ERR_NOMEM);
+        return;
+    }
+    if (share_recovery(c))
+        return;
+    out->was_split = is_split(c, 0);
+    rank_keys(c, &v);
+    if ((v.leaders > 0 || c->recovery.has_seen_leader) &&
+        !c->recovery.has_diverged) {
         err_set(&out->em, NOT_NEEDED);
         e = ERR_EXISTS;
-    } else if (list_losses(c, &v) != ERR_OK) {
+    } else if (list_losses(c) != ERR_OK) {
         e = ERR_NOMEM;
     } else if (epoch + 1 >= RAFT_EPOCH_LIMIT) {
         err_set(&out->em, "a member reports the highest possible Raft epoch");
@@ -374,7 +561,7 @@ static void await_new_log(struct consensus *c)
     if (c->next_epoch != 0)
         return;
     if (c->member.epoch >= c->recovery.epoch) {
-        note_new_log(c, c->recovery.epoch);
+        c->recovery.begun_epoch = c->recovery.epoch;
         return;
     }
     err_set(&c->recovery.outcome.em,
@@ -383,28 +570,32 @@ static void await_new_log(struct consensus *c)
     recovery_finish(c, ERR_IO);
 }
 
-/* The former leader must accept no write after the operator has seen the recovery succeed. */
+/* The creator may still fail to save its keys. After a divergence, a former leader must also accept
+ * no write once the operator has seen the recovery succeed. */
 static void await_members(struct consensus *c)
 {
     const struct key_recovery *r = &c->recovery;
-    bool has_joined = c->member.epoch >= r->begun_epoch, is_done = has_joined;
+    bool has_joined = c->member.epoch >= r->begun_epoch;
+    bool has_begun = has_joined, have_all_joined = has_joined;
     struct member_status *s;
 
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        if (!is_surveyed(c, s) || !status_is_permanent(s) ||
-            s->epoch >= r->begun_epoch)
+        if (!is_surveyed(c, s) || !status_is_permanent(s))
             continue;
-        is_done = false;
-        polls_query(c, s);
+        has_begun |= s->epoch >= r->begun_epoch;
+        have_all_joined &= s->epoch >= r->begun_epoch;
+        if (s->epoch < r->begun_epoch)
+            polls_query(c, s);
     }
-    if (is_done || clock_mono_ms() - r->began_ms > SURVEY_MS + REQUEST_MS)
+    if (r->has_diverged ? have_all_joined : has_begun)
+        recovery_finish(c, ERR_OK);
+    else if (clock_mono_ms() - r->began_ms > CALL_MS)
         recovery_finish(c, has_joined ? ERR_OK : ERR_TIMEOUT);
 }
 
 void recovery_advance(struct consensus *c)
 {
     struct key_recovery *r = &c->recovery;
-    struct member_status *s;
     enum err e;
 
     if (r->done == NULL || r->request != NULL)
@@ -417,18 +608,11 @@ void recovery_advance(struct consensus *c)
         await_new_log(c);
         return;
     }
-    e = check_recovery(c, has_any_diverged(c) || awaits_claims(c),
-                       &r->outcome.em);
-    if (e != ERR_OK) {
+    e = check_recovery(c, &r->outcome.em);
+    if (e != ERR_OK)
         recovery_finish(c, e);
-    } else if (is_survey_complete(c) ||
-               clock_mono_ms() - r->began_ms > SURVEY_MS) {
+    else if (advance_survey(c))
         choose_keys(c);
-    } else {
-        for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-            if (!is_surveyed(c, s))
-                polls_query(c, s);
-    }
 }
 
 /* ---- requests -------------------------------------------------------------*/
@@ -454,20 +638,29 @@ void consensus_recover(struct consensus *c, bool is_forced,
 }
 
 enum err recovery_serve(struct consensus *c, const struct member_status *from,
-                        struct slice content)
+                        struct slice content, uint64_t *out)
 {
+    uint64_t epoch, surveyed_epoch, recent = recovery_recent_log(c).epoch;
+    uint8_t may_have_leader;
     struct cursor in;
-    uint64_t epoch;
-    bool may_have_leader =
-        content.len > sizeof epoch && content.ptr[sizeof epoch] != 0;
 
     cursor_init(&in, content.ptr, content.len);
-    /* A request below the known epoch was delayed, and another recovery has superseded it. */
     if (!cursor_u64le(&in, &epoch) || epoch >= RAFT_EPOCH_LIMIT - 1 ||
-        epoch < recovery_known_epoch(c) || !status_is_permanent(from) ||
-        !recovery_can_serve(c) || c->is_closing ||
-        check_recovery(c, may_have_leader, &(struct errmsg){0}) != ERR_OK)
+        !status_is_permanent(from) || !recovery_can_serve(c) || c->is_closing)
         return ERR_REFUSED;
-    recover_here(c, epoch, may_have_leader);
+    if (!cursor_u8(&in, &may_have_leader))
+        may_have_leader = 0;
+    if (!cursor_u64le(&in, &surveyed_epoch))
+        surveyed_epoch = epoch;
+    /* A concurrent request has arrived since this node responded to the survey. */
+    if (surveyed_epoch < recent) {
+        *out = recent;
+        return ERR_OK;
+    }
+    /* A request below the known epoch was delayed, and another recovery has superseded it. */
+    if (epoch < recovery_known_epoch(c) || (has_leader(c) && !may_have_leader))
+        return ERR_REFUSED;
+    recover_here(c, epoch, may_have_leader != 0);
+    *out = epoch + 1;
     return ERR_OK;
 }

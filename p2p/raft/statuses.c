@@ -33,6 +33,7 @@ struct member_status *consensus_member_status(struct consensus *c,
         free(s);
         return NULL;
     }
+    s->c = c;
     s->node = *id;
     s->member = member;
     s->known_ms = loop_now_ms(c->cfg.loop);
@@ -44,6 +45,7 @@ static void drop_status(struct consensus *c, struct member_status *s)
     map_remove(&c->statuses, &s->node);
     links_request_cancel(s->request);
     links_request_cancel(s->claim.request);
+    links_request_cancel(s->rival.request);
     buf_clear(&s->claim.keys);
     free(s);
 }

@@ -112,6 +112,8 @@ static const struct {
     {"raft/member", DATA_COPIED},
     {"raft/state", DATA_COPIED},
     {"raft/state.old", DATA_COPIED}, /* the only keys of a rejoining member */
+    {"raft/discarded-*.jsonl", DATA_COPIED},
+    {"raft/discarded-pending", DATA_COPIED},
 
     /* A member that voted with an old log could lose acknowledged writes. */
     {"raft/*", DATA_DISPOSABLE},

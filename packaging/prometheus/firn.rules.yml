@@ -287,7 +287,8 @@ groups:
           count by (job, cluster, code) ((
             firn_findings{code=~"no_full_member|member_(stalled|full|open)|members_outdated|anonymous_tokens"}
             or firn_findings{code=~"peer_cloned|networks_ignored|service_offline|image_conflict|credential_expiring"}
-            or firn_findings{code=~"replica_(failed|refused)|follower_(stopped|outdated)|keys_(ahead|differ|replaced)"}
+            or firn_findings{code=~"replica_(failed|refused)|follower_(stopped|outdated)"}
+            or firn_findings{code=~"keys_(ahead|differ|discarded|replaced)"}
             or firn_findings{code="members_offline"}
               unless on (job, cluster) ALERTS{alertname=~"FirnNodeDown|FirnMemberOffline"}) > 0)
         for: 10m

@@ -58,8 +58,19 @@ FINDING(KEYS_AHEAD, "keys_ahead", SEVERITY_ERROR, "keys",
 FINDING(KEYS_DIFFER, "keys_differ", SEVERITY_ERROR, "keys",
         "Nodes have other keys than the leader",
         "Check their memory and disks, and those of the leader. Then recover "
-        "on a full member, which keeps the keys that most full members have.",
+        "on a full member, which keeps the keys that most full members have. "
+        "After separate recoveries, it keeps those with the highest revision.",
         .command = "firn cluster recover", .page = "nodes")
+FINDING(KEYS_DISCARDED, "keys_discarded", SEVERITY_ERROR, "keys",
+        "A recovery has discarded changes that this node had",
+        "Each line of the file is one change. Repeat those that you need, and "
+        "then move the file away. Otherwise this finding ends after a week, or "
+        "on a consumer after an hour.",
+        .cli = "Each line of the file is one change. Pass those that you need "
+               "to `firn kv txn`, repeat lost releases, and then move the file "
+               "away. Otherwise this finding ends after a week, or on a "
+               "consumer after an hour.",
+        .page = "nodes")
 FINDING(KEYS_REPLACED, "keys_replaced", SEVERITY_WARNING, "keys",
         "Consumers have replaced keys that differed from the leader's",
         "Check their memory and disks. Their former keys are in "

@@ -50,6 +50,16 @@ static void check_keys(struct findings *f)
     }
 }
 
+static const char *name_member(const struct findings *f,
+                               const struct node_id *node,
+                               char id[static NODE_ID_SHORT_SIZE])
+{
+    const char *name = hosts_name(f->stats.job.daemon->hosts, node);
+
+    node_id_short(node, id);
+    return *name != '\0' ? name : id;
+}
+
 static void check_agreement(struct findings *f, enum keys_agreement agreement,
                             enum finding code, const char *predicate)
 {
@@ -60,17 +70,65 @@ static void check_agreement(struct findings *f, enum keys_agreement agreement,
     for (size_t it = 0;
          consensus_next_claim(node_kv_consensus(d->kv), &it, &claim);) {
         char id[NODE_ID_SHORT_SIZE];
-        const char *name;
 
-        if (claim.agreement != agreement)
-            continue;
-        name = hosts_name(d->hosts, &claim.node);
-        node_id_short(&claim.node, id);
-        name_list_add(&nodes, *name != '\0' ? name : id);
+        if (claim.agreement == agreement)
+            name_list_add(&nodes, name_member(f, &claim.node, id));
     }
     if (nodes.len > 0)
         findings_add(f, code, NULL, "the keys of %s %s", name_list_end(&nodes),
                      predicate);
+}
+
+static void check_split(struct findings *f)
+{
+    const struct consensus *c = node_kv_consensus(f->stats.job.daemon->kv);
+    const char *remedy =
+        "Each part accepts writes that the others lack. Recover once, on any "
+        "full member. The members of the other parts then save the changes "
+        "that they lose, and report where.";
+    struct consensus_keys rival, kept = {.node = f->stats.keys.leader,
+                                         .revision = f->stats.keys.revision};
+    struct name_list rivals = {0};
+    char id[NODE_ID_SHORT_SIZE];
+    json_t *item;
+
+    for (size_t it = 0; consensus_next_rival(c, &it, &rival);) {
+        name_list_add(&rivals, name_member(f, &rival.node, id));
+        if (!f->stats.keys.has_leader || rival.revision > kept.revision ||
+            (rival.revision == kept.revision &&
+             node_id_compare(&rival.node, &kept.node) < 0))
+            kept = rival;
+    }
+    if (rivals.len == 0)
+        return;
+    item = findings_add(
+        f, FINDING_KEYS_DIFFER, "split",
+        "separate recoveries have split the cluster, whose other parts follow "
+        "%s; a recovery keeps the keys with the highest revision, now those "
+        "of %s",
+        name_list_end(&rivals), name_member(f, &kept.node, id));
+    finding_set(item, "remedy", "%s", remedy);
+    finding_set(item, "cli_remedy", "%s The command is `%s`.", remedy,
+                finding_codes[FINDING_KEYS_DIFFER].command);
+}
+
+static void check_discarded(struct findings *f)
+{
+    struct consensus_discarded x;
+
+    if (!consensus_get_discarded(node_kv_consensus(f->stats.job.daemon->kv),
+                                 &x))
+        return;
+    if (x.error == ERR_OK)
+        findings_add(f, FINDING_KEYS_DISCARDED, NULL,
+                     "a recovery has discarded changes to the keys of this "
+                     "node; they are saved in %s/%s",
+                     x.dir, x.name);
+    else
+        findings_add(f, FINDING_KEYS_DISCARDED, NULL,
+                     "this node cannot write the list of its discarded changes "
+                     "(%s); it keeps its former keys in %s/%s, and tries again",
+                     err_text(x.error), x.dir, x.name);
 }
 
 /* A node whose settings name a cluster is not ready until it is a member. */
@@ -120,6 +178,8 @@ void check_components(struct findings *f)
                     "differ from those of the leader");
     check_agreement(f, KEYS_REPLACED, FINDING_KEYS_REPLACED,
                     "differed from those of the leader, and were replaced");
+    check_split(f);
+    check_discarded(f);
     check_keys(f);
     for (size_t i = 0; (why = api_not_bound(s->job.daemon->api, i)) != NULL;
          i++)

@@ -29,7 +29,8 @@ struct recover_job {
     struct http_job job;
     bool is_forced, wants_report;
     /* ---- */
-    json_t *source, *discarded;
+    json_t *source, *discarded, *unresponsive;
+    bool was_split, is_merged;
     struct loss_candidate candidates[CANDIDATES_MAX];
     size_t candidates_len, pending;
 };
@@ -117,6 +118,17 @@ static void report_losses(struct recover_job *j,
                           const struct consensus_recovery *r)
 {
     j->source = json_copy_of_keys(j, &r->usable.node, r->usable.revision);
+    j->was_split = r->was_split;
+    j->is_merged = r->is_merged;
+    j->unresponsive = json_array();
+    for (size_t i = 0; i < r->unresponsive_len; i++) {
+        const struct node_id *id = &r->unresponsive[i];
+
+        j->unresponsive =
+            json_push(j->unresponsive,
+                      json_pack("{s:o, s:s}", "id", json_node_id(id), "name",
+                                hosts_name(j->job.daemon->hosts, id)));
+    }
     j->discarded = json_array();
     for (size_t i = 0; i < r->losses_len; i++) {
         const struct consensus_loss *loss = &r->losses[i];
@@ -191,6 +203,7 @@ static void recover_release(void *arg)
 
     json_decref(j->source);
     json_decref(j->discarded);
+    json_decref(j->unresponsive);
 }
 
 static json_t *json_recovery(const struct recover_job *j)
@@ -205,8 +218,10 @@ static json_t *json_recovery(const struct recover_job *j)
                 json_push(lost, json_pack("{s:s, s:o}", "key", x->key,
                                           "revision", json_u64(x->revision)));
     }
-    return json_pack("{s:O, s:O, s:o}", "source", j->source, "discarded",
-                     j->discarded, "lost", lost);
+    return json_pack("{s:O, s:O, s:o, s:O, s:b, s:b}", "source", j->source,
+                     "discarded", j->discarded, "lost", lost, "unresponsive",
+                     j->unresponsive, "split", j->was_split, "merged",
+                     j->is_merged);
 }
 
 static void reply_recovery(struct call *c)

@@ -434,6 +434,7 @@ async function errors({ laptop, ivy, oak }) {
   await laptop.run('firn imagse', { expect: code.usage });
   await laptop.run('firn add missing.txt', { expect: code.notFound });
   await laptop.run('firn cluster new', { expect: code.failed });
+  await laptop.run('firn cluster recover --yes', { expect: code.failed });
   await laptop.run('firn status --url unix:$PWD/missing', { expect: code.noNode });
   await ivy.run('firn get missing.txt', { expect: code.notFound });
   await ivy.run('firn images get --json web:missing', { expect: code.notFound });
