@@ -43,7 +43,7 @@ export class Outages {
     this.cluster = cluster;
     scope.after(async () => {
       await this.#lateNetwork;
-      this.#reconnect();
+      this.reconnect();
     });
   }
 
@@ -51,15 +51,18 @@ export class Outages {
     return [];
   }
 
-  /** Drop the packets between `nodes` and the other nodes of this cluster. */
-  #cut(nodes) {
-    const [inside, outside] = [ports(nodes), ports(this.cluster.nodes.filter((node) => !nodes.includes(node)))];
-    nft(`table ${TABLE} { chain input { type filter hook input priority 0;
-      udp sport ${inside} udp dport ${outside} drop; udp sport ${outside} udp dport ${inside} drop; }; }`);
+  /** Drop the packets between different `groups` of nodes, until reconnect(). */
+  divide(groups) {
+    const rules = groups.map((group) => `udp sport ${ports(group)} udp dport ${ports(groups.filter((other) => other !== group).flat())} drop;`);
+    nft(`table ${TABLE} { chain input { type filter hook input priority 0; ${rules.join(' ')} }; }`);
     this.#isCut = true;
   }
 
-  #reconnect() {
+  #cut(nodes) {
+    this.divide([nodes, this.cluster.nodes.filter((node) => !nodes.includes(node))]);
+  }
+
+  reconnect() {
     if (this.#isCut) nft(`delete table ${TABLE}`);
     this.#isCut = false;
   }
@@ -92,7 +95,7 @@ export class Outages {
       if (delayMs > 0) this.#cut([node]);
       await this.start(node);
       cluster.note(`${node.name} starts${delayMs > 0 ? `, and has no network for ${delayMs} ms` : ''}`);
-      this.#lateNetwork = sleep(delayMs).then(() => this.#reconnect());
+      this.#lateNetwork = sleep(delayMs).then(() => this.reconnect());
     };
     if (!this.#begin(draw, [node], end)) return false;
     node.isDown = true;
@@ -120,7 +123,7 @@ export class Outages {
       await this.start(node);
       await inspect?.(node);
     }
-    this.#reconnect();
+    this.reconnect();
   }
 
   /** A node continues to run commands on a full thin pool, until its machine is reset. */
@@ -156,7 +159,7 @@ export class Outages {
     const one = draw.pick(cluster.nodes);
     const nodes = draw.chance(0.7) ? [one] : cluster.nodes.filter(({ site }) => site === one.site);
     const end = () => {
-      this.#reconnect();
+      this.reconnect();
       cluster.note('the partition ends');
     };
     if (!this.#begin(draw, nodes, end)) return false;

@@ -18,6 +18,7 @@ import { Machines } from './machines.mjs';
 import { Names } from './names.mjs';
 import { Outages } from './outages.mjs';
 import { Overlays } from './overlays.mjs';
+import { Recoveries } from './recoveries.mjs';
 import { Releases } from './releases.mjs';
 import { Replicas } from './replicas.mjs';
 import { Rollouts } from './rollouts.mjs';
@@ -34,6 +35,7 @@ const QUIET_STEPS = 5;
 const BURST = 10;
 const FAILING_DISKS_CHANCE = 0.5;
 const SNAPSHOTS_CHANCE = 0.3;
+const RECOVERIES_CHANCE = 0.3;
 const CHECK_CHANCE = 0.03;
 /** The commands that run on a node as soon as it returns from an outage. */
 const STEPS_AFTER_RETURN = 3;
@@ -87,9 +89,10 @@ class Round {
     const used = subjectsOf(loads).filter((load) => (drawn.length > 0 ? drawn : [images]).includes(load) || isRequired(load));
     this.subjects = [...subjectsOf(loads), this.space, this.machines];
     const snapshots = [new Snapshots(this, images)].filter((each) => isRequired(each) || this.#draw('snapshots').chance(SNAPSHOTS_CHANCE));
+    const recoveries = [new Recoveries(this)].filter((each) => isRequired(each) || this.#draw('recoveries').chance(RECOVERIES_CHANCE));
     // A consumer that keeps running is ahead of members that return to their snapshots.
     this.profile.hasExtraConsumer = snapshots.some(isRequired);
-    this.commands = [...used, this.space, this.outages, this.machines, disks, ...snapshots].flatMap((subject) =>
+    this.commands = [...used, this.space, this.outages, this.machines, disks, ...snapshots, ...recoveries].flatMap((subject) =>
       Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,
         isLoad: used.includes(subject),
         weight: weight * draw.pick((i === 0 && used.includes(subject)) || named.includes(name) ? [1] : [0, 1, 1, 3]) })));

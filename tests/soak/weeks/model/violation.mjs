@@ -15,6 +15,8 @@ const INVARIANTS = {
   10: 'All members accept the users and tokens of the cluster, and none accepts a revoked one.',
   11: 'After a return to snapshots, all nodes have the same keys, at the latest after the recovery that a finding ' +
     'names. Before it, no other node loses a write. No revision is issued again.',
+  12: 'Connected members share one recovery. Two leaders that reach each other are reported within a minute, and one ' +
+    'further recovery unites them. A node saves exactly the writes that it loses, and reports the file.',
 };
 
 export class Violation extends Error {
