@@ -1832,7 +1832,8 @@ static void serve_survey(struct consensus *c, struct stream *s,
                                htole64(recent.epoch), htole64(recent.revision)};
     uint8_t trailer[sizeof flags + sizeof fields];
 
-    if (recovery_is_loading(c)) {
+    /* A new log may take long to start, and the member must learn of it to share the recovery. */
+    if (recent.epoch == 0 && recovery_is_loading(c)) {
         stream_reset(s, 0); /* the member repeats its poll */
         return;
     }
