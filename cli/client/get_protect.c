@@ -10,11 +10,14 @@
 #include "cli/util/table.h"
 
 /* A pattern may also begin with the target, as a shell completes it. */
-static bool is_excluded(struct protection *p, const char *path, bool is_folder)
+static bool is_excluded(struct protection *p, const char *path, bool is_folder,
+                        bool may_be_deleted)
 {
     const char *const targets[] = {p->target, p->real_target, NULL};
-    const struct exclude_path received = {
-        .source = path, .is_folder = is_folder, .targets = targets};
+    const struct exclude_path received = {.source = path,
+                                          .is_folder = is_folder,
+                                          .targets = targets,
+                                          .may_be_deleted = may_be_deleted};
 
     return exclude_matches(&p->excludes, &received);
 }
@@ -27,7 +30,7 @@ static bool is_in_excluded(struct protection *p, char *folder)
         bool is_match;
 
         *slash = '\0';
-        is_match = is_excluded(p, folder, true);
+        is_match = is_excluded(p, folder, true, false);
         *slash = '/';
         if (is_match)
             return true;
@@ -52,8 +55,9 @@ static void mark_excluded(struct protection *p, const struct file_list *list)
         if (!slice_equal(parent, last_parent))
             is_parent_excluded = is_in_excluded(p, path);
         last_parent = parent;
-        p->excluded[i] = is_parent_excluded ||
-                         is_excluded(p, path, entry->kind == MANIFEST_FOLDER);
+        p->excluded[i] =
+            is_parent_excluded ||
+            is_excluded(p, path, entry->kind == MANIFEST_FOLDER, false);
     }
 }
 
@@ -99,28 +103,31 @@ enum err protection_init(struct protection *p, const struct opts *o,
     *p = (struct protection){.opts = o, .target = target};
     buf_init(&p->metadata, FILE_LIST_PART_MAX_BYTES);
     e = exclude_load(&p->excludes, o, em);
-    if (e == ERR_OK && p->excludes.filters.len > 0)
+    if (e == ERR_OK && opts_has(o, "exclude-from"))
         e = check_rules(p, list, em);
-    if (e != ERR_OK || p->excludes.patterns.len + p->excludes.filters.len == 0)
+    if (e != ERR_OK || p->excludes.len == 0)
         return e;
     if (realpath(target, p->real_target) == NULL)
         p->real_target[0] = '\0';
     p->excluded = calloc(list->len + 1, sizeof *p->excluded);
     if (p->excluded == NULL)
         return ERR_NOMEM;
+    for (size_t i = 0; i < list->len; i++)
+        exclude_note_received(&p->excludes, list->entries[i].path);
     mark_excluded(p, list);
+    exclude_warn(&p->excludes);
     return ERR_OK;
 }
 
 void protection_note_unused(const struct protection *p, const struct cli *c)
 {
-    for (size_t i = 0; i < p->excludes.patterns.len; i++) {
-        const struct exclude_rule *r = &p->excludes.patterns.at[i];
+    for (size_t i = 0; i < p->excludes.len; i++) {
+        const struct exclude_rule *r = &p->excludes.rules[i];
         char shown[ERRMSG_MAX / 2];
 
         term_clean(r->text, shown, sizeof shown);
         /* A wildcard often has nothing to match. */
-        if (!r->is_used && !r->is_incidental &&
+        if (!r->is_used && !r->is_incidental && !r->is_from_file &&
             (strchr(r->text, '*') == NULL || opts_has(p->opts, "dry-run")))
             cli_note(c, "--exclude \"%s\" protects nothing here.", shown);
     }
@@ -147,7 +154,7 @@ bool protection_covers(struct protection *p, const char *path, bool is_folder)
 {
     struct slice key = slice_of_string(path);
 
-    if (is_excluded(p, path, is_folder))
+    if (is_excluded(p, path, is_folder, true))
         return true;
     if (p->sent.skipped_len == 0 ||
         bsearch(&key, p->sent.skipped, p->sent.skipped_len, sizeof key,

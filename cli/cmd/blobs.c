@@ -111,11 +111,14 @@ static enum add_method choose_method(const struct opts *o,
     struct exclude_path path = {
         .source = name, .name_at = (size_t)(path_last_part(name) - name)};
     struct stat st;
+    bool is_excluded;
 
     if (strcmp(name, "-") == 0 || stat(name, &st) != 0)
         return ADD_BLOB;
     path.is_folder = S_ISDIR(st.st_mode);
-    if (exclude_matches(excludes, &path))
+    is_excluded = exclude_matches(excludes, &path);
+    exclude_warn(excludes);
+    if (is_excluded)
         return ADD_EXCLUDED;
     if (opts_has(o, "skip-unreadable") &&
         faccessat(AT_FDCWD, name, R_OK, AT_EACCESS) != 0)

@@ -402,10 +402,10 @@ static void note_mirror_command(const struct cli *c, const struct opts *o,
     fputs(
         "To update a mirror and keep its excluded paths:\n  firn get --delete",
         stderr);
-    for (size_t i = 0; i < excludes->patterns.len; i++) {
-        const struct exclude_rule *r = &excludes->patterns.at[i];
+    for (size_t i = 0; i < excludes->len; i++) {
+        const struct exclude_rule *r = &excludes->rules[i];
 
-        if (!r->is_incidental || r->is_used)
+        if (!r->is_from_file && (!r->is_incidental || r->is_used))
             print_exclude_option("exclude", r->text + r->local_prefix);
     }
     for (size_t i = 0; (file = opts_nth(o, "exclude-from", i)) != NULL; i++)
@@ -512,6 +512,10 @@ const struct cmd collections_commands[] = {
          "With --to, that member downloads and keeps the files, and no share "
          "is\n"
          "created. The command waits until the member has them.\n"
+         "\n"
+         "A rule of --exclude or --exclude-from is relative to the folder, or\n"
+         "is a full path, such as /srv/*/.env. A rule that matches a file's\n"
+         "full path without being applied causes a warning.\n"
          "\n"
          "When the same paths are sent again, only files whose size, times or\n"
          "inode have changed are read. If the command is interrupted, run it\n"

@@ -414,6 +414,8 @@ static enum err plan_deletions(struct get_job *g, const char *target,
                  "The sender has skipped %zu path%s, which --delete keeps.",
                  g->protection.kept, g->protection.kept == 1 ? "" : "s");
     planned = g->prune.pending;
+    if (e == ERR_OK)
+        exclude_warn(&g->protection.excludes);
     if (e == ERR_OK && planned > 0)
         protection_note_unused(&g->protection, g->c);
     if (e == ERR_OK && planned > 0 && planned <= max && g->list.files == 0)

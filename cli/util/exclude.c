@@ -1,45 +1,20 @@
 #include "cli/util/exclude.h"
 
-#include <limits.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
-#include "cli/util/wildcard.h"
+#include "cli/util/cli.h"
+#include "cli/util/exclude_match.h"
 
-/* ---- the folder that the command names ---- */
-
-static struct slice top_of(const struct exclude_path *p)
-{
-    const char *path = p->source + p->name_at;
-
-    return (struct slice){(const uint8_t *)path, strcspn(path, "/")};
-}
-
-static bool begins_with_top(const char *pattern, struct slice top)
-{
-    return strncmp(pattern, (const char *)top.ptr, top.len) == 0 &&
-           pattern[top.len] == '/';
-}
-
-bool exclude_has_namesake(struct slice parent, struct slice top)
-{
-    char path[PATH_MAX];
-    struct stat st;
-
-    snprintf(path, sizeof path, "%.*s%s%.*s/%.*s", (int)parent.len,
-             (const char *)parent.ptr, parent.len > 0 ? "/" : "", (int)top.len,
-             (const char *)top.ptr, (int)top.len, (const char *)top.ptr);
-    return lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
-}
+/* ---- rules that can mean two paths ---- */
 
 enum err exclude_check_namesake(const struct exclude_list *l, struct slice top,
                                 struct errmsg *em)
 {
-    for (size_t i = 0; i < l->filters.len; i++) {
-        const char *pattern = l->filters.at[i].pattern;
+    for (size_t i = 0; i < l->len; i++) {
+        const char *pattern = l->rules[i].pattern;
 
-        if (!begins_with_top(pattern + (*pattern == '/'), top))
+        if (!l->rules[i].is_from_file || !exclude_begins_with_top(pattern, top))
             continue;
         err_set(em,
                 "the rule \"%.100s\" of --exclude-from is ambiguous, because "
@@ -52,145 +27,21 @@ enum err exclude_check_namesake(const struct exclude_list *l, struct slice top,
     return ERR_OK;
 }
 
-/* ---- full paths ---- */
-
-/* An empty path is the working directory. */
-static bool is_same_folder(const char *a, size_t a_len, const char *b,
-                           size_t b_len)
+void exclude_note_received(struct exclude_list *l, struct slice path)
 {
-    char paths[2][PATH_MAX];
-    struct stat st[2];
+    const uint8_t *inner = memchr(path.ptr, '/', path.len);
+    size_t len = inner != NULL ? (size_t)(path.ptr + path.len - inner) : 0;
 
-    snprintf(paths[0], PATH_MAX, "%.*s%s.", (int)a_len, a,
-             a_len > 0 && a[a_len - 1] != '/' ? "/" : "");
-    snprintf(paths[1], PATH_MAX, "%.*s%s.", (int)b_len, b,
-             b_len > 0 && b[b_len - 1] != '/' ? "/" : "");
-    return strcmp(paths[0], paths[1]) == 0 ||
-           (stat(paths[0], &st[0]) == 0 && stat(paths[1], &st[1]) == 0 &&
-            st[0].st_dev == st[1].st_dev && st[0].st_ino == st[1].st_ino);
-}
+    for (size_t i = 0; i < l->len; i++) {
+        struct exclude_rule *r = &l->rules[i];
 
-/* Do the first `len` bytes of the pattern name the local folder that contains the top folder? */
-static bool names_parent(const char *pattern, size_t len,
-                         const struct exclude_path *p)
-{
-    if (p->targets == NULL)
-        return is_same_folder(pattern, len, p->source, p->name_at);
-    for (size_t i = 0; p->targets[i] != NULL; i++)
-        if (is_same_folder(pattern, len, p->targets[i], strlen(p->targets[i])))
-            return true;
-    return false;
-}
-
-/* Does the pattern begin with the full path of the top folder, and does `matches` accept the rest?
- * The command may name the same folder by a relative path, or through a link. */
-static bool matches_full_path(const char *pattern, const struct exclude_path *p,
-                              bool (*matches)(const char *pattern,
-                                              const char *path, bool is_folder))
-{
-    struct slice top = top_of(p);
-    const char *inner = p->source + p->name_at + top.len;
-
-    if (*pattern != '/')
-        return false;
-    if (*inner == '\0') {
-        const char *name = strrchr(pattern, '/');
-
-        return !p->is_folder && matches(name, p->source + p->name_at, false) &&
-               names_parent(pattern, (size_t)(name + 1 - pattern), p);
+        if (r->head_len > 0 && r->head_len <= len &&
+            memcmp(inner, r->pattern, r->head_len) == 0)
+            r->has_head_inside = true;
     }
-    for (const char *at = pattern; (at = strchr(at + 1, '/')) != NULL;)
-        if (begins_with_top(at + 1, top) &&
-            matches(at + 1 + top.len, inner + 1, p->is_folder) &&
-            names_parent(pattern, (size_t)(at - pattern), p))
-            return true;
-    return false;
 }
 
-/* ---- --exclude ---- */
-
-static const struct wildcard_mode anchored = {.skips_folder = true};
-static const struct wildcard_mode floating = {.skips_folder = true,
-                                              .is_floating = true};
-
-/* Does the pattern consist of `base`, the name of the top folder, and the rest of the path? */
-static bool matches_below(const char *base, const struct exclude_rule *r,
-                          const struct exclude_path *p)
-{
-    const char *path = p->source + p->name_at;
-    size_t len = strlen(base);
-
-    while (len > 0 && base[len - 1] == '/')
-        len--;
-    return strncmp(r->pattern, base, len) == 0 && r->pattern[len] == '/' &&
-           strncmp(r->text + len + 1, path, top_of(p).len + 1) == 0 &&
-           wildcard_matches(r->pattern + len + 1, path, floating);
-}
-
-/* A pattern may spell out the folders above the source, but `**` stands for them only if the pattern
- * begins as the local path does. */
-static bool matches_source(struct exclude_rule *r, const struct exclude_path *p)
-{
-    struct wildcard_mode mode =
-        *r->pattern == '/' || strncmp(r->pattern, "./", 2) == 0 ? anchored
-                                                                : floating;
-    const char *path = p->source + p->name_at;
-    bool is_lone_file = !p->is_folder && strchr(path, '/') == NULL;
-    char top[PATH_MAX];
-
-    mode.deep_from = is_lone_file || p->name_at == 0 ? 0 : p->name_at + 1;
-    if (wildcard_matches(r->pattern, p->source, mode))
-        return true;
-    if (mode.deep_from == 0 || strstr(r->pattern, "**") == NULL)
-        return false;
-    if (wildcard_matches(r->pattern, path, anchored))
-        return true;
-    if (*r->pattern == '*' ||
-        !wildcard_matches(r->pattern, p->source, anchored))
-        return false;
-    /* The pattern begins with the whole parent. A single name after a slash means a subfolder. */
-    if (strncmp(r->pattern, p->source, p->name_at) == 0 &&
-        (*p->source != '/' || strcspn(p->source + 1, "/") + 2 < p->name_at))
-        return true;
-    /* The pattern is ambiguous. Sending the file could leak it, but nobody means to exclude all files. */
-    snprintf(top, sizeof top, "%.*s", (int)(p->name_at + top_of(p).len),
-             p->source);
-    if (strcmp(strchr(r->pattern, '\0') - 2, "**") == 0 &&
-        wildcard_matches(r->pattern, top, anchored))
-        return false;
-    r->needs_parents = true;
-    return true;
-}
-
-static bool matches_rooted(const char *pattern, const char *path,
-                           bool is_folder)
-{
-    return wildcard_matches(pattern + 1, path, anchored);
-}
-
-static bool pattern_matches(struct exclude_rule *r,
-                            const struct exclude_path *p)
-{
-    const char *inner = strchr(p->source + p->name_at, '/');
-    const char *rooted = r->pattern + (strncmp(r->pattern, "./", 2) == 0);
-    struct slice parent = {(const uint8_t *)p->source, p->name_at};
-
-    if (r->needs_folder && !p->is_folder)
-        return false;
-    if (*rooted == '/' && inner != NULL &&
-        wildcard_matches(rooted, inner, anchored))
-        return true;
-    /* If "/site/x" can mean two paths, a receiver protects both, and a sender skips the inner one. */
-    if (matches_below("", r, p) &&
-        (p->targets != NULL ||
-         (inner != NULL && !exclude_has_namesake(parent, top_of(p)))))
-        return true;
-    for (size_t i = 0; p->targets != NULL && p->targets[i] != NULL; i++)
-        if (matches_below(p->targets[i], r, p))
-            return true;
-    return matches_source(r, p) ||
-           matches_full_path(r->pattern, p, matches_rooted);
-}
+/* ---- the decision ---- */
 
 /* Drop leading components until a receiver would match the path. */
 static size_t find_local_prefix(const struct exclude_rule *r,
@@ -203,7 +54,7 @@ static size_t find_local_prefix(const struct exclude_rule *r,
     struct exclude_rule rest = *r;
     char *slash;
 
-    while (!pattern_matches(&rest, &received) &&
+    while (exclude_match_rule(&rest, &received, NULL) == MATCH_NONE &&
            (slash = strchr(rest.pattern, '/')) != NULL) {
         rest.text += slash + 1 - rest.pattern;
         rest.pattern = slash + 1;
@@ -211,61 +62,81 @@ static size_t find_local_prefix(const struct exclude_rule *r,
     return (size_t)(rest.text - r->text);
 }
 
-/* ---- --exclude-from ---- */
-
-static bool filter_matches_path(const char *pattern, const char *path,
-                                bool is_folder)
+/* A rule keeps the first of its most specific misses. */
+static void note_miss(struct exclude_list *l, struct exclude_rule *r,
+                      const struct exclude_path *p, bool is_specific)
 {
-    const struct wildcard_mode mode = {.is_floating = *pattern != '/'};
-    size_t len = strlen(pattern);
-    /* With these slashes, two leading asterisks can match no folder, and three trailing ones match the
-     * folder itself. */
-    bool leads = strncmp(pattern, "**", 2) == 0;
-    bool trails =
-        is_folder && len >= 3 && strcmp(pattern + len - 3, "***") == 0;
-    char padded[WILDCARD_PATH_MAX + 1];
-
-    if (leads || trails) {
-        snprintf(padded, sizeof padded, "%s%s%s", leads ? "/" : "", path,
-                 trails ? "/" : "");
-        path = padded;
-    }
-    return wildcard_matches(pattern + (*pattern == '/'), path, mode);
+    if (r->is_miss_specific || (!is_specific && r->missed != NULL))
+        return;
+    free(r->missed);
+    r->missed = exclude_full_path(p, &l->top);
+    r->is_miss_specific = is_specific;
 }
 
-static bool filter_matches(const struct exclude_rule *r,
-                           const struct exclude_path *p)
+/* The first `len` rules have let the path pass. */
+static void note_missed_exclusions(struct exclude_list *l, size_t len,
+                                   const struct exclude_path *p)
 {
-    const char *path = p->source + p->name_at;
-    struct slice top = top_of(p);
+    for (struct exclude_rule *r = l->rules; r < l->rules + len; r++) {
+        enum exclude_match m = exclude_match_rule(r, p, &l->top);
 
-    if (r->needs_folder && !p->is_folder)
-        return false;
-    /* rsync ignores such a rule, and then sends or deletes the file. */
-    if (matches_full_path(r->pattern, p, filter_matches_path))
-        return true;
-    if (path[top.len] == '\0')
-        return !p->is_folder && filter_matches_path(r->pattern, path, false);
-    if (!begins_with_top(r->pattern + (*r->pattern == '/'), top))
-        path += top.len + 1;
-    return filter_matches_path(r->pattern, path, p->is_folder);
+        if (m != MATCH_NONE && !r->is_include && !r->is_incidental)
+            note_miss(l, r, p, m == MATCH_MISSED);
+    }
 }
 
 bool exclude_matches(struct exclude_list *l, const struct exclude_path *path)
 {
-    bool is_match = false;
+    /* An inferred meaning must not expose a file, so an inclusion with MATCH_FULL_PATH overrides only
+     * exclusions of that kind. */
+    struct exclude_rule *inclusion = NULL;
+    bool is_excluded = false, is_missed = false;
+    size_t i;
 
-    for (size_t i = 0; i < l->patterns.len; i++) {
-        struct exclude_rule *r = &l->patterns.at[i];
+    for (i = 0; i < l->len && !(is_excluded && l->rules[i].is_from_file); i++) {
+        struct exclude_rule *r = &l->rules[i];
+        enum exclude_match m = exclude_match_rule(r, path, &l->top);
 
-        if (!pattern_matches(r, path))
+        is_missed |= m == MATCH_MISSED || m == MATCH_MISSED_BROADLY;
+        if (m < MATCH_FULL_PATH)
             continue;
-        if (!r->is_used)
+        if (!r->is_used && !r->is_from_file)
             r->local_prefix = find_local_prefix(r, path);
-        is_match = r->is_used = true;
+        r->is_used = true;
+        if (r->is_include && m == MATCH_DIRECT)
+            break;
+        if (r->is_include)
+            inclusion = r;
+        else if (m == MATCH_DIRECT || inclusion == NULL)
+            is_excluded = true;
     }
-    for (size_t i = 0; !is_match && i < l->filters.len; i++)
-        if (filter_matches(&l->filters.at[i], path))
-            return !l->filters.at[i].is_include;
-    return is_match;
+    if (is_excluded && inclusion != NULL)
+        note_miss(l, inclusion, path, true);
+    if (!is_excluded && inclusion == NULL && is_missed &&
+        (path->targets == NULL || path->may_be_deleted))
+        note_missed_exclusions(l, i, path);
+    return is_excluded;
+}
+
+void exclude_warn(struct exclude_list *l)
+{
+    for (size_t i = 0; i < l->len; i++) {
+        struct exclude_rule *r = &l->rules[i];
+        const char *option = r->is_from_file ? "--exclude-from" : "--exclude";
+
+        if (r->missed != NULL && (r->is_miss_specific || !r->is_used) &&
+            !r->is_miss_reported) {
+            cli_warn("the rule \"%.100s\" of %s is not applied to %.200s, "
+                     "although it matches that full path. Write the path as it "
+                     "is inside the folder.",
+                     r->text, option, r->missed);
+            r->is_miss_reported = true;
+        }
+        if (r->needs_parents && !r->is_include && !r->are_parents_reported) {
+            cli_warn("the rule \"%.100s\" of %s also matches through the "
+                     "folders above the one that the command names.",
+                     r->text, option);
+            r->are_parents_reported = true;
+        }
+    }
 }

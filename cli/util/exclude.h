@@ -1,9 +1,11 @@
 /* The rules of --exclude and --exclude-from, for senders and receivers. docs/files-reference.md
- * describes them. exclude_parse.c reads the rules, and exclude.c applies them.
+ * describes them. exclude_parse.c reads the rules, exclude_match.c compares one rule with one path,
+ * and exclude.c decides for the whole list.
  *
  * Thread: main. */
 #pragma once
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -17,26 +19,40 @@ struct exclude_rule {
     char *pattern; /* `text` without its trailing slashes */
     bool needs_folder;
     bool is_include;
+    bool is_from_file;
     /* Probably not meant as a pattern, like a comment, so messages omit it. */
     bool is_incidental;
+    /* The *head* of a pattern such as "/srv/www/?/x" or "./a/x" names a local folder: "/srv/www/". */
+    size_t head_len; /* 0: the pattern has no head */
+    char *
+        real_head; /* without links or a trailing slash; NULL: no such folder */
 
-    /* exclude_matches() sets these for --exclude. */
+    /* What the paths have shown so far. */
     bool is_used;
-    bool needs_parents; /* it matched only as a local path */
+    bool
+        has_head_inside; /* a received folder contains a folder like the head */
+    bool
+        needs_parents; /* it matched only through the folders above the source */
     size_t
         local_prefix; /* bytes of `text` that name folders above the source */
+    char *missed;     /* a full path that it matches without effect, or NULL */
+    bool is_miss_specific; /* `missed` matters even if the rule is used */
+    bool is_miss_reported, are_parents_reported;
 };
 
-struct exclude_rules {
-    struct exclude_rule *at;
-    size_t len, cap;
+/* The full paths of one top folder, which links can make differ. */
+struct exclude_top {
+    char local[PATH_MAX]; /* as the command names it */
+    char paths[4][PATH_MAX];
+    size_t len;
 };
 
-/* Starts zeroed. */
+/* Starts zeroed. The rules of --exclude come first, and any of them excludes. Among those of
+ * --exclude-from, the first match decides. */
 struct exclude_list {
-    struct exclude_rules patterns; /* of --exclude: any match excludes */
-    struct exclude_rules
-        filters; /* of --exclude-from: the first match decides */
+    struct exclude_rule *rules;
+    size_t len, cap;
+    struct exclude_top top; /* of the latest path */
 };
 
 struct exclude_path {
@@ -45,6 +61,7 @@ struct exclude_path {
     bool is_folder;
     /* Only for a receiver: the spellings of its target, and then NULL. */
     const char *const *targets;
+    bool may_be_deleted; /* the receiver has found the path in its target */
 };
 
 /* Read both options, and warn about doubtful patterns. A file may be a pipe, so a command calls this
@@ -54,7 +71,8 @@ struct exclude_path {
 ERR_RESULT enum err exclude_load(struct exclude_list *l, const struct opts *o,
                                  struct errmsg *em);
 
-/* Add one value of --exclude. `warning` is set if a line is an unsupported rule. ERR_NOMEM */
+/* Add one value of --exclude, before any file. `warning` is set if a line is an unsupported rule.
+ * ERR_NOMEM */
 ERR_RESULT enum err exclude_add_option(struct exclude_list *l,
                                        const char *value,
                                        struct errmsg *warning);
@@ -67,8 +85,15 @@ void exclude_clear(struct exclude_list *l);
 /* Does the value begin or end with white space, or have a line break or a byte order mark? */
 bool exclude_has_stray_space(const char *value);
 
+/* A receiver passes each path of its list before the first call of exclude_matches(). */
+void exclude_note_received(struct exclude_list *l, struct slice path);
+
 /* The caller judges the folders above the path separately. */
 bool exclude_matches(struct exclude_list *l, const struct exclude_path *path);
+
+/* Warn, once for each rule, if the paths so far suggest that it does not do what its author means.
+ * Call this before anything is sent or deleted. */
+void exclude_warn(struct exclude_list *l);
 
 /* Does the local folder `top` in `parent` have a subfolder of its own name? `parent` may be empty. */
 bool exclude_has_namesake(struct slice parent, struct slice top);

@@ -1,4 +1,5 @@
 /* Reads the rules of --exclude and --exclude-from. */
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -19,41 +20,63 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
+/* A shell would have expanded "~", but a file or a quoted value keeps it. */
+static void find_head(struct exclude_rule *r)
+{
+    const char *home = starts_with(r->pattern, "~/") ? getenv("HOME") : NULL;
+    size_t len = strcspn(r->pattern, "*?[\\");
+    char path[PATH_MAX];
+
+    while (len > 0 && r->pattern[len - 1] != '/')
+        len--;
+    if (len < 2 ||
+        (*r->pattern != '/' && home == NULL && !starts_with(r->pattern, "./") &&
+         !starts_with(r->pattern, "../")))
+        return;
+    r->head_len = len;
+    if (snprintf(path, sizeof path, "%s%.*s", home != NULL ? home : "",
+                 (int)len - (home != NULL),
+                 r->pattern + (home != NULL)) < PATH_MAX)
+        r->real_head = realpath(path, NULL);
+}
+
+static void clear_rule(struct exclude_rule *r)
+{
+    free(r->text);
+    free(r->pattern);
+    free(r->real_head);
+    free(r->missed);
+}
+
 /* `rule` has the flags. */
-static enum err add_rule(struct exclude_rules *rules, const char *text,
+static enum err add_rule(struct exclude_list *l, const char *text,
                          struct exclude_rule rule)
 {
     size_t len = strlen(text);
 
+    assert(rule.is_from_file || l->len == 0 ||
+           !l->rules[l->len - 1].is_from_file);
     while (len > 1 && text[len - 1] == '/')
         len--;
     rule.needs_folder = text[len] != '\0';
     rule.text = strdup(text);
     rule.pattern = strndup(text, len);
     if (rule.text == NULL || rule.pattern == NULL ||
-        ARRAY_GROW(rules->at, rules->len, rules->cap) != ERR_OK) {
-        free(rule.text);
-        free(rule.pattern);
+        ARRAY_GROW(l->rules, l->len, l->cap) != ERR_OK) {
+        clear_rule(&rule);
         return ERR_NOMEM;
     }
-    rules->at[rules->len++] = rule;
+    find_head(&rule);
+    l->rules[l->len++] = rule;
     return ERR_OK;
-}
-
-static void clear_rules(struct exclude_rules *rules)
-{
-    for (size_t i = 0; i < rules->len; i++) {
-        free(rules->at[i].text);
-        free(rules->at[i].pattern);
-    }
-    free(rules->at);
-    *rules = (struct exclude_rules){0};
 }
 
 void exclude_clear(struct exclude_list *l)
 {
-    clear_rules(&l->patterns);
-    clear_rules(&l->filters);
+    for (size_t i = 0; i < l->len; i++)
+        clear_rule(&l->rules[i]);
+    free(l->rules);
+    *l = (struct exclude_list){0};
 }
 
 /* ---- one line ---- */
@@ -124,12 +147,11 @@ static enum err add_option_line(struct exclude_list *l, char *line,
     enum err e =
         *line == '\0'
             ? ERR_OK
-            : add_rule(&l->patterns, line,
+            : add_rule(l, line,
                        (struct exclude_rule){.is_incidental = is_incidental});
 
     if (e == ERR_OK && kind == LINE_EXCLUDE)
-        e = add_rule(&l->patterns, trim_line(line + 2),
-                     (struct exclude_rule){0});
+        e = add_rule(l, trim_line(line + 2), (struct exclude_rule){0});
     if ((kind == LINE_INCLUDE || kind == LINE_RESET || kind == LINE_FOREIGN) &&
         *warning->text == '\0')
         err_set(warning,
@@ -147,8 +169,7 @@ enum err exclude_add_option(struct exclude_list *l, const char *value,
 
     if (e == ERR_OK &&
         (exclude_has_stray_space(value) || strchr(value, '\r') != NULL))
-        e = add_rule(&l->patterns, value,
-                     (struct exclude_rule){.is_incidental = true});
+        e = add_rule(l, value, (struct exclude_rule){.is_incidental = true});
     while (e == ERR_OK && rest != NULL)
         e = add_option_line(l, trim_line(strsep(&rest, "\r\n")), warning);
     free(copy);
@@ -190,8 +211,9 @@ static enum err add_file_line(struct exclude_list *l, const char *line,
         kind == LINE_EXCLUDE || kind == LINE_INCLUDE ? line + 2 : line;
     const char *fault;
 
-    if (kind == LINE_RESET)
-        clear_rules(&l->filters);
+    while (kind == LINE_RESET && l->len > 0 &&
+           l->rules[l->len - 1].is_from_file)
+        clear_rule(&l->rules[--l->len]);
     if (kind == LINE_RESET || kind == LINE_COMMENT)
         return ERR_OK;
     fault =
@@ -200,8 +222,9 @@ static enum err add_file_line(struct exclude_list *l, const char *line,
             : find_pattern_fault(pattern);
     if (fault == NULL)
         return add_rule(
-            &l->filters, pattern,
-            (struct exclude_rule){.is_include = kind == LINE_INCLUDE});
+            l, pattern,
+            (struct exclude_rule){.is_include = kind == LINE_INCLUDE,
+                                  .is_from_file = true});
     err_set(em, "\"%.100s\" %s", line, fault);
     return ERR_INVALID;
 }

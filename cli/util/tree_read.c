@@ -102,22 +102,19 @@ static void note_unused_patterns(const struct tree_scan *w)
         if (exclude_has_stray_space(given))
             cli_complain(ERR_OK, &warning);
     }
-    for (size_t i = 0; i < w->config->excludes->patterns.len; i++) {
-        const struct exclude_rule *r = &w->config->excludes->patterns.at[i];
+    for (size_t i = 0; i < w->config->excludes->len; i++) {
+        const struct exclude_rule *r = &w->config->excludes->rules[i];
 
         given = r->text;
-        if (r->needs_parents)
-            cli_warn("--exclude %s also matches through the folders above the "
-                     "source. --exclude-from ignores those.",
-                     given);
-        else if (!r->is_used && !r->is_incidental &&
-                 (*given == '/' || strncmp(given, "./", 2) == 0))
+        if (!r->is_used && !r->is_incidental && !r->is_from_file &&
+            (*given == '/' || strncmp(given, "./", 2) == 0))
             cli_note(
                 w->config->cli,
                 "Warning: --exclude %s matches nothing. Such a pattern starts "
                 "inside a folder that the command names.",
                 given);
     }
+    exclude_warn(w->config->excludes);
 }
 
 /* ---- one file, folder or link ---- */

@@ -34,11 +34,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
             ERR_OK)
             REQUIRE(*em.text != '\0');
         check_path(&l, path, true);
+        exclude_clear(&l);
         REQUIRE_OK(exclude_add_option(&l, list, &em));
         check_path(&l, path, false);
     }
-    for (size_t i = 0; i < l.patterns.len; i++) {
-        const char *pattern = l.patterns.at[i].pattern;
+    for (size_t i = 0; i < l.len; i++) {
+        const char *pattern = l.rules[i].pattern;
 
         if (strstr(pattern, "**") == NULL && strpbrk(pattern, "[\\") == NULL)
             REQUIRE(

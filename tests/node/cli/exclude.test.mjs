@@ -1,7 +1,7 @@
 // Exclude lists on both sides of a transfer, and several receivers in one directory.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -56,6 +56,60 @@ test('a rule with a full path protects that path, however the command names the 
   writeFiles(cwd, { 'site/stale': '' });
   await a.succeed(['get', '--delete', ticket, '--exclude-from', '-'], { cwd, input });
   assert.deepEqual(names(cwd), ['.env', 'a.key', 'index', 'public.key', 'up', 'up/photo']);
+});
+
+test('a wildcard in a full path stands for the folder, also through a link', async (t) => {
+  const root = writeFiles(tempDir(t), Object.fromEntries(Object.keys(SITE).map((path) => [`data/${path}`, ''])));
+  writeFiles(root, { 'srv/other': '' });
+  symlinkSync('../data/site', join(root, 'srv/site'));
+  const input = `${root}/srv/*/.env\n+ ${root}/s*/site/public.key\n${root}/*/*/*.key\n${root}/**/up/\n${root}/srv/*/elsewhere/index\n`;
+  let ticket;
+  for (const [source, from] of [['site', `${root}/srv`], [`${root}/srv/site/`, '/'], ['.', `${root}/srv/site`]]) {
+    const options = { cwd: from, env: { PWD: from }, input };
+    const sent = await a.succeed(['send', '-q', source, '--exclude-from', '-'], options);
+    assert.deepEqual([await received(t, ticket = sent.out.trim()), sent.err], [['index', 'public.key'], '']);
+    const other = await a.output(['send', '-q', source, `--exclude=${root}/srv/*/.env`, `--exclude=${root}/*/*/*.key`], options);
+    assert.deepEqual(await received(t, other), ['index', 'up', 'up/photo']);
+  }
+  assert.match((await a.succeed(['add', 'srv/site/.env', '--exclude-from', '-'], { cwd: root, input })).err, /not added/);
+  await a.succeed(['publish', 'linked', 'srv/site', '--exclude-from', '-'], { cwd: root, input });
+  const live = tempDir(t);
+  await a.succeed(['follow', 'linked', join(live, 'site'), '--once']);
+  assert.deepEqual(names(live), ['index', 'public.key']);
+
+  writeFiles(root, { 'data/site/stale': '' });
+  await a.succeed(['get', '--delete', ticket, '-o', 'data', '--exclude-from', '-'], { cwd: root, input: `${root}/data/*/.env\n${root}/*/site/up\n` });
+  assert.deepEqual(names(join(root, 'data')), ['.env', 'index', 'public.key', 'up', 'up/photo']);
+});
+
+test('a rule that matches a full path without effect causes one warning', async (t) => {
+  const cwd = writeFiles(tempDir(t), SITE);
+  const ticket = await a.output(['send', '-q', 'site'], { cwd: writeFiles(tempDir(t), { 'site/index': '' }) });
+  const warned = async (args, input) => [...(await a.succeed([...args, '-q', '--exclude-from', '-'], { cwd, input, env: { HOME: cwd } }))
+    .err.matchAll(/the rule "(.*)" of \S+ is not applied to (\S+),/g)].map(([, rule, path]) => [rule, path.slice(path.indexOf('/site'))]);
+  const commands = [['send', 'site'], ['add', 'site'], ['publish', 'warned', 'site'], ['get', '--delete', '--dry-run', ticket]];
+  for (const command of commands) {
+    assert.deepEqual(await warned(command, '/**/site/.env\n~/site/a.key\n/srv/*/.env\nsite\n'),
+      [['/**/site/.env', '/site/.env'], ['~/site/a.key', '/site/a.key']], command[0]);
+  }
+  assert.deepEqual(await warned(['add', 'site/index', 'site/.env', 'site/a.key'], '*/.env\n'), [['*/.env', '/site/.env']]);
+  assert.deepEqual(await warned(['send', 'site'], `${cwd}/site\n`), [[`${cwd}/site`, '/site']]);
+  assert.deepEqual(await warned(['send', 'site'], '+ /.env\n*/.env\n'), []);
+});
+
+test('a rule of rsync keeps its meaning below a folder of the same name', async (t) => {
+  const root = tempDir(t);
+  const inner = `site${root}/sub`;
+  const cwd = writeFiles(join(root, 'ci'), { 'site/a.json': '', [`${inner}/b.json`]: '' });
+  const input = `${root}/**/*.json\n`;
+  const sent = await a.succeed(['send', '-q', 'site', '--exclude-from', '-'], { cwd, input });
+  assert.match(sent.err, /is not applied to \S+\/site\/a\.json/);
+  assert.deepEqual((await received(t, sent.out)).filter((name) => name.endsWith('.json')), ['a.json']);
+
+  // A receiver writes such a file, but never deletes one.
+  const mirror = writeFiles(join(root, 'mirror'), { 'site/mine.json': '', [`${inner}/c.json`]: '' });
+  assert.match((await a.succeed(['get', '--delete', sent.out.trim(), '--exclude-from', '-'], { cwd: mirror, input })).err, /through the folders above/);
+  assert.deepEqual(names(mirror).filter((name) => name.endsWith('.json')), ['a.json', 'mine.json', `${root.slice(1)}/sub/c.json`].sort());
 });
 
 test('a rule in --exclude works or warns, also with -q', async (t) => {

@@ -153,6 +153,8 @@ async function folders({ atlas, hazel }) {
   await hazel.run(`firn get site --delete && cd site && ${LIST_FILES}`);
   await atlas.run('cp -a site a; firn add $PWD/a --exclude $PWD/a/.env >&2 && firn ls a');
   await atlas.run('cp -a site b; echo $PWD/b/.env >rules; firn add $PWD/b --exclude-from rules >&2 && firn ls b');
+  await atlas.run(String.raw`cp -a site c; printf '%s\n' c '+ /bin/run' '/*/*' "$(dirname $PWD)/*/*/*" '/srv/*/.env' >rules; ` +
+    'firn add $PWD/c --exclude-from rules >&2 && firn ls c');
 }
 
 /** @param {Hosts} hosts */

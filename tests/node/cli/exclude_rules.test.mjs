@@ -1,0 +1,235 @@
+// Gives generated rules to --exclude and --exclude-from, on a sender and on a receiver. Each path that
+// 0.7.0 or rsync treats differently must belong to a named class. LISTS and SEED select other rules.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+
+import { code, program } from '../lib/cli.mjs';
+import { random, writeFiles } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+
+const released = releasedPrograms('0.7.0');
+const [SEED, LISTS] = [Number(process.env.SEED ?? 1), Number(process.env.LISTS ?? 25)];
+const OPTIONS = ['--exclude', '--exclude-from'];
+
+// ---- folders and rules --------------------------------------------------------
+
+const FILES = ['.env', 'x.key', 'c d', '#a', '!a', 'a\\b', '[a', 'a/.env', 'a/x.key', 'a/b/x.key', 'a/b/up/.env', 'a/site/.env',
+  'b/a', 'b/up', 'up/a/x.key', 'up/c d'];
+const EMPTY = 'b/b/';
+
+/** Each is PARENT/site, where the link ROOT/via also leads to PARENT. */
+function makeFolders(t) {
+  const root = realpathSync(tempDir(t));
+  const extras = { plain: [], namesake: ['site/.env'], nested: [`${root.slice(1)}/nested/srv/a/.env`] };
+  const [plain, ...others] = Object.entries(extras).map(([name, extra]) => {
+    const [parent, via] = [join(root, name, 'srv'), join(root, name, 'via')];
+    writeFiles(join(parent, 'site'), Object.fromEntries([...FILES, ...extra].map((path) => [path, ''])));
+    mkdirSync(join(parent, 'site', EMPTY));
+    symlinkSync('srv', via);
+    return { parent, via, leaves: [...FILES, ...extra, EMPTY] };
+  });
+  return [plain, plain, plain, ...others];
+}
+
+const NAMES = ['a', 'a', 'b', 'up', 'up', '.env', '.env', 'x.key', 'c d', 'site', 'srv'];
+const WILDCARDS = ['*', '*', '*', '**', '**', '***', '?', '*.key', '**.key', 'a**', 'u*', '.*', 's?te', '[ab]', '[!a]*', '[^a]', '[a-c]*',
+  '[[:alpha:]]?', 'c[ ]d'];
+const ODD = ['\\a', 'c\\ d', 'a\\b', 'a\\\\b', '\\*', 'x\\.k*', '[a', '\\[a', '[[]a', '[a/b]', '[[.a.]]', '#a', '!a', '..', ''];
+const LINES = ['', '# a', '; b', '!', '+ */', '- *', '-a', 'P up', '-! a', 'exclude a', '-_a', '/', '- '];
+
+function generateCase(next, folders) {
+  const pick = (list) => list[Math.floor(next() * list.length)];
+  const rarely = (text) => next() < 0.015 ? text : '';
+  const folder = pick(folders);
+  const { parent, via } = folder;
+  const blur = (name) => next() < 0.75 ? name : pick(['*', '*', '**', `${name[0]}*`, `?${name.slice(1)}`, `[${name[0]}]${name.slice(1)}`]);
+  const part = () => pick(next() < 0.06 ? ODD : next() < 0.5 ? NAMES : WILDCARDS);
+  const rule = () => {
+    if (next() < 0.06) return pick(LINES);
+    const above = () => `${pick([parent, parent, via])}/site`.split('/').slice(1);
+    const start = pick([() => '', () => '', () => '/', () => pick(['site/', '/site/', './', './site/', '../srv/site/']),
+      () => `/${above().join('/')}/`, () => `/${above().map(blur).join('/')}/`, () => `${pick([parent, via])}/*/`,
+      () => pick([`${above().slice(-2).map(blur).join('/')}/`, `/${above().slice(0, pick([1, 2])).join('/')}/**/`])])();
+    const parts = next() < 0.5 ? pick(FILES).split('/').slice(0, pick([1, 2, 4])).map(blur) : Array.from({ length: pick([1, 1, 2, 3]) }, part);
+    return rarely(' ') + pick(['', '', '', '', '- ', '- ', '+ ']) + rarely('!') + start + parts.join('/') + pick(['', '', '', '', '/']) +
+      rarely(pick([' ', '\t']));
+  };
+  const end = pick(['\n', '\n', '\n', '\r\n']);
+  const text = rarely('\ufeff') + Array.from({ length: pick([1, 1, 1, 2, 3, 4]) }, rule).join(end) + pick([end, '']);
+  const [cwd, source, target] = pick([['/', `${parent}/site`, parent], ['/', `${via}/site/`, via], [parent, 'site', '.'],
+    [via, './site', '../srv'], [`${parent}/site`, '.', '..']]);
+  return { ...folder, text, cwd, source, target };
+}
+
+// ---- a model of patterns, which shares nothing with the client ----------------
+
+/** Does `pattern` match all of `path`, or with `floats` an end of it? With `skips`, a component `**` may match no folder. */
+function matches(pattern, path, { floats = !pattern.startsWith('/'), skips = true } = {}) {
+  const tokens = /(?<=^|\/)\*\*+\/|\*+|\?|\[[!^]?(?:\[:alpha:\]|\[\.a\.\]|[^\]])+\]|\\?[^]/g;
+  const source = pattern.replace(tokens, (token, at) => {
+    if (token.startsWith('**')) return !token.endsWith('/') ? '.*' : skips || at === 0 ? '(.*/)?' : '.*/';
+    if (token === '*' || token === '?') return token === '*' ? '[^/]*' : '[^/]';
+    if (/^\[./.test(token)) return `(?!/)${token.replace('[:alpha:]', 'a-zA-Z').replace('[.a.]', 'a').replace(/^\[!/, '[^')}`;
+    return `\\u${token.at(-1).charCodeAt(0).toString(16).padStart(4, '0')}`;
+  });
+  return new RegExp(`${floats ? '(^|/)' : '^'}${source}$`).test(path);
+}
+
+/** The lines as rsync reads them. `pattern` lacks stray white space, the sign and trailing slashes. */
+const rulesOf = (text) => text.split(/[\r\n]/).filter(Boolean).map((line) => {
+  const bare = line.trim().replace(/^[-+] /, '').trim();
+  return { line, isInclude: line.startsWith('+ '), needsFolder: bare.endsWith('/'), pattern: bare.replace(/(?<=.)\/+$/, '') };
+});
+
+/** A leaf, and the folders above it up to `site`. */
+function entriesOf(c, leaf) {
+  const names = leaf.split('/').filter(Boolean);
+  const typed = c.isReceiver ? `${c.target}/site` : c.source === '.' ? `${c.parent}/site` : c.source.replace(/\/$/, '');
+  return Array.from({ length: names.length + 1 }, (_, depth) => {
+    const inner = ['', ...names.slice(0, depth)].join('/');
+    return { inner, typed: typed + inner, fulls: [c.parent, c.via].map((parent) => `${parent}/site${inner}`),
+      isFolder: depth < names.length || leaf.endsWith('/') };
+  });
+}
+
+const matchesInside = (pattern, e, mode) => e.inner !== '' && matches(pattern, pattern.startsWith('/') ? e.inner : e.inner.slice(1), mode);
+const matchesFull = ({ pattern }, e) => e.fulls.some((full) => matches(pattern, full) || (e.isFolder && matches(pattern, `${full}/`) && pattern.endsWith('***')));
+const isAbsolute = ({ pattern }) => /^\/[^*?[\\/]+\//.test(pattern);
+const isLiteralUpToSite = ({ pattern }) => /^\/[^*?[\\]*\/site\//.test(pattern);
+const isStray = ({ line }) => /^\s|\s$|^[-+] \s/.test(line);
+
+// ---- the classes of difference ------------------------------------------------
+//
+// A class explains that Firn leaves out a path, or with `less` that it does not, if `when` holds for one
+// rule and for the path or a folder above it. An inclusion has the opposite effect in a file of rules.
+
+const FROM_RELEASE = [
+  { name: 'a wildcard stands for the named folder or one above it', when: (r, e) => isAbsolute(r) && !isLiteralUpToSite(r) && matchesFull(r, e) },
+];
+
+const FROM_RSYNC = [
+  { name: 'a rule may be a full path', when: (r, e) => isAbsolute(r) && matchesFull(r, e) },
+  { name: 'a rule may begin with the name of the folder', when: ({ pattern }, e) => /^\/?site\//.test(pattern) &&
+    matches(pattern, `/site${e.inner}${e.isFolder && pattern.endsWith('***') ? '/' : ''}`) },
+  { only: '--exclude', name: 'the name of the folder also matches deeper folders', when: ({ pattern }, e) => e.inner.includes('/site/') &&
+    /^[./].*site\//.test(pattern) && matches(pattern.slice(pattern.indexOf('/site/') + 1), e.inner) },
+  { only: '--exclude', name: 'a pattern sees the path as the command has it', when: ({ pattern }, e) =>
+    matches(pattern, e.typed) || matches(pattern, `site${e.inner}`) },
+  { only: '--exclude', name: '"./" anchors a pattern', when: ({ pattern }, e) => pattern.startsWith('./') && matchesInside(pattern.slice(1), e) },
+  { only: '--exclude', name: '"/**/" also matches no folder', when: ({ pattern }, e) =>
+    matchesInside(pattern, e) && !matchesInside(pattern, e, { skips: false }) },
+  { only: '--exclude', name: '"/***" does not match the folder itself', less: true, when: ({ pattern }, e) =>
+    e.isFolder && pattern.endsWith('***') && matchesInside(pattern, { inner: `${e.inner}/` }) },
+  { only: '--exclude', name: 'white space and a byte order mark are removed', when: (r, e) => isStray(r) && matchesInside(r.pattern, e) },
+  { only: '--exclude', name: 'a backslash always escapes', when: ({ pattern }, e) => pattern.includes('\\') && matchesInside(pattern, e) },
+  { only: '--exclude', name: 'a backslash always escapes', less: true, when: ({ pattern }, e) =>
+    pattern.includes('\\') && matchesInside(pattern.replaceAll('\\', '\\\\'), e) },
+  { only: '--exclude', name: 'brackets follow fnmatch()', when: ({ pattern }, e) => /\[a($|\/)|\[\[\./.test(pattern) && matchesInside(pattern, e) },
+  { only: '--exclude', name: 'repeated trailing slashes count as one', when: (r, e) => r.line.endsWith('//') && matchesInside(r.pattern, e) },
+  { only: '--exclude', name: 'a comment is a name', when: ({ line, pattern }, e) => line.startsWith('#') && matchesInside(pattern, e) },
+  { only: '--exclude', name: '"+ " and "!" do not override', when: (r, e, rules) => matchesInside(r.pattern, e) &&
+    rules.some((other, i) => i < rules.indexOf(r) ? other.isInclude && matchesInside(other.pattern, e) : other.line === '!') },
+];
+
+/** Why --exclude-from may refuse a list. */
+const REFUSALS = {
+  'stray white space or a byte order mark': isStray,
+  'a rule of --filter, or a negation': ({ line }) => /^(!.|P |-! |-_|exclude )/.test(line),
+  'no pattern': ({ pattern }) => pattern === '/' || pattern === '',
+  '"./" or "//"': ({ line, pattern }) => pattern.startsWith('./') || line.includes('//'),
+  'a backslash': ({ line }) => line.includes('\\'),
+  'an invalid bracket expression': ({ pattern }) => /\[(!\])?[^\]]*(\/|$)|\[\[\./.test(pattern),
+  'the name of the folder and of its subfolder': ({ pattern }, c) => /^\/?site\//.test(pattern) && c.leaves.includes('site/.env'),
+};
+
+function explain(classes, c, option, leaf, isLeftOut) {
+  const rules = rulesOf(c.text);
+  return classes.find(({ only = option, less = false, when }) => only === option && rules.some((r) =>
+    (r.isInclude && option === '--exclude-from') === (less === isLeftOut) &&
+    entriesOf(c, leaf).some((e) => (e.isFolder || !r.needsFolder) && when(r, e, rules))))?.name;
+}
+
+// ---- the programs -------------------------------------------------------------
+
+/** The leaves that rsync sends, or deletes, or undefined if it refuses the list. */
+async function runRsync(c, list, empty) {
+  const paths = c.isReceiver ? ['--delete', `${empty}/`, `${c.parent}/site/`] : [`${c.parent}/site/`, join(empty, 'copy')];
+  const done = await promisify(execFile)('rsync', ['-rn', '--out-format=%n', `--exclude-from=${list}`, ...paths]).catch(() => undefined);
+  return done && new Set(done.stdout.split('\n').map((line) => line.replace(/^deleting /, '')));
+}
+
+/** { affected: the leaves that the client sends or deletes, or undefined if it refuses the list; err } */
+async function runFirn(node, client, c, option, list, ticket) {
+  const rules = `${option}=${option === '--exclude' ? c.text : list}`;
+  const args = c.isReceiver ? ['get', '-q', '--delete', '--dry-run', ticket, '-o', c.target, rules] : ['send', '--json', c.source, rules];
+  const { code: exit, out, err } = await node.cli(args, { client, cwd: c.cwd, env: { PWD: c.cwd } });
+  if (exit === code.usage) return { err };
+  if (exit === code.notFound && /nothing is left to send/.test(err)) return { affected: new Set(), err };
+  assert.equal(exit, code.ok, err);
+  const paths = c.isReceiver ? out.split('\n').filter((line) => line.startsWith('delete\t')).map((line) => line.slice(7).replaceAll('\\\\', '\\'))
+    : (await node.api('GET', `/collections/${JSON.parse(out).hash}`)).items.map((item) => item.path);
+  return { affected: new Set(paths.map((path) => path.slice('site/'.length)).flatMap((path) => [path, `${path}/`])), err };
+}
+
+test(`each difference from 0.7.0 and from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
+  { skip: released.skip || (!existsSync('/usr/bin/rsync') && 'no rsync here') }, async (t) => {
+    const node = await Firnd.start(t);
+    const [folders, empty, work] = [makeFolders(t), tempDir(t), writeFiles(tempDir(t), { 'site/new': '' })];
+    const ticket = await node.output(['send', '-q', 'site'], { cwd: work });
+    const [next, list] = [random(SEED), join(work, 'rules')];
+    const [counts, faults] = [{}, []];
+
+    function judge(c, option, now, before, theirs) {
+      const found = new Set();
+      const fault = (what) => faults.push(`${what}: ${option} ${JSON.stringify(c.text)}, in ${c.cwd}, ` +
+        `${c.isReceiver ? `get -o ${c.target}` : `send ${c.source}`}`);
+      const account = (from, name, what) => name ? found.add(`${from}, ${option}: ${name}`) : fault(`${what}, unlike ${from}`);
+      const rules = rulesOf(c.text);
+
+      if (!now.affected !== !before.affected) fault('only one version refuses');
+      if (!now.affected) {
+        const [reason] = Object.entries(REFUSALS).find(([, when]) => option === '--exclude-from' && rules.some((r) => when(r, c))) ?? [];
+        account('rsync', reason && `refuses ${reason}`, 'refused');
+        return found;
+      }
+      if (!theirs) account('rsync', option === '--exclude' && rules.some((r) => r.line === '- ') && 'a sign alone is a name', 'accepted');
+      for (const leaf of c.leaves) {
+        const isLeftOut = !now.affected.has(leaf);
+        const what = `${leaf} is ${isLeftOut ? 'left out' : 'affected'}`;
+        if (before.affected?.has(leaf) === isLeftOut) account('0.7.0', isLeftOut && explain(FROM_RELEASE, c, option, leaf, true), what);
+        if (theirs?.has(leaf) === isLeftOut) account('rsync', explain(FROM_RSYNC, c, option, leaf, isLeftOut), what);
+      }
+
+      const isWarned = /is not applied to/.test(now.err);
+      const names = (r, leaf) => entriesOf(c, leaf).some((e) => (e.isFolder || !r.needsFolder) && matchesFull(r, e));
+      if (isWarned) found.add(`0.7.0, ${option}: warns of a rule that is not applied`);
+      if (isWarned && !rules.some((r) => r.pattern.startsWith('.') || c.leaves.some((leaf) => names(r, leaf)))) fault('a needless warning');
+      // A lone rule that matches the real path of a file excludes something, or is reported.
+      if (!isWarned && rules.length === 1 && /^(- )?[^-+#;!\s]/.test(rules[0].line) && !rules[0].needsFolder &&
+          c.leaves.every((leaf) => now.affected.has(leaf)) && FILES.some((file) => matches(rules[0].pattern, `${c.parent}/site/${file}`))) {
+        fault('ignored without a warning');
+      }
+      return found;
+    }
+
+    for (let i = 0; i < LISTS; i++) {
+      const generated = generateCase(next, folders);
+      writeFileSync(list, generated.text);
+      const results = await Promise.all([false, true].map(async (isReceiver) => {
+        const c = { ...generated, isReceiver };
+        const theirs = runRsync(c, list, empty);
+        return Promise.all(OPTIONS.map(async (option) => [...judge(c, option,
+          ...await Promise.all([program, released.firn].map((client) => runFirn(node, client, c, option, list, ticket))), await theirs)]));
+      }));
+      for (const name of new Set(results.flat(2))) counts[name] = (counts[name] ?? 0) + 1;
+    }
+    for (const [name, count] of Object.entries(counts).sort()) t.diagnostic(`${count} lists differ from ${name}`);
+    assert.equal(faults.slice(0, 40).join('\n'), '');
+    for (const option of OPTIONS) assert.ok(counts[`0.7.0, ${option}: ${FROM_RELEASE[0].name}`] > 0, `${option} applies no such full path`);
+  });
