@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file_change.h"
 #include "cli/client/get_list.h"
 
 static enum err fail_input(struct errmsg *em)
@@ -43,6 +44,7 @@ enum err infile_open(struct infile *f, const char *name, struct errmsg *em)
          * content. */
         if (st.st_size > at)
             f->size = (uint64_t)(st.st_size - at);
+        f->opened = st;
         (void)!posix_fadvise(f->fd, 0, 0, POSIX_FADV_SEQUENTIAL);
     }
     return ERR_OK;
@@ -52,6 +54,46 @@ void infile_close(struct infile *f)
 {
     if (f->fd > STDIN_FILENO)
         close(f->fd);
+}
+
+bool infile_has_changed(struct infile *f)
+{
+    f->has_changed = f->has_changed || file_has_changed(f->fd, &f->opened);
+    return f->has_changed;
+}
+
+bool infile_forget_changes(struct infile *f)
+{
+    struct stat now;
+
+    if (!S_ISREG(f->opened.st_mode) || fstat(f->fd, &now) != 0 ||
+        now.st_size != f->opened.st_size)
+        return false;
+    f->opened = now;
+    f->has_changed = f->is_unreadable = false;
+    return true;
+}
+
+enum err infile_check(struct infile *f, struct errmsg *em)
+{
+    if (!f->refuses_changes || !infile_has_changed(f))
+        return ERR_OK;
+    f->is_unreadable = true;
+    err_set(em, "the file changed while it was read, so nothing was added\n"
+                "Stop the program or VM that writes to it, or add a snapshot.");
+    return ERR_CONFLICT;
+}
+
+void infile_warn_changed(const char *name, size_t more)
+{
+    if (more == 0)
+        cli_warn("%s changed while it was read, so the stored copy may be "
+                 "inconsistent.",
+                 name);
+    else
+        cli_warn("%s and %zu more changed while they were read, so the stored "
+                 "copies may be inconsistent.",
+                 name, more);
 }
 
 static void count_bytes(struct infile *f, uint64_t len)
@@ -98,6 +140,10 @@ enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
         err_set(f->em, "the file became shorter while it was read");
         return ERR_TRUNCATED;
     }
+    /* Once the node has all bytes of a known size, it is too late to fail. */
+    if ((n > 0 || f->size == HTTP_SIZE_UNKNOWN) &&
+        infile_check(f, f->em) != ERR_OK)
+        return ERR_CONFLICT;
     *len_out = (size_t)n;
     count_bytes(f, (uint64_t)n);
     return ERR_OK;

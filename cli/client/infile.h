@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #include "base/err.h"
 #include "cli/client/api.h"
@@ -28,8 +29,11 @@ struct infile {
      * and any thread may send the file. */
     atomic_uint_fast64_t *count;
     const atomic_bool *stop; /* NULL, or ends the upload when it is true */
-    bool is_unreadable; /* an error came from the file, not from the node */
-    struct errmsg *em;  /* of the current operation */
+    bool is_unreadable;   /* an error came from the file, not from the node */
+    struct stat opened;   /* zeroed once `fd` is a temporary copy */
+    bool has_changed;     /* see infile_has_changed() */
+    bool refuses_changes; /* set by the caller; see infile_check() */
+    struct errmsg *em;    /* of the current operation */
 };
 
 /* The name "-" means standard input. Errors are those of open() and fstat(). */
@@ -37,7 +41,22 @@ ERR_RESULT enum err infile_open(struct infile *f, const char *name,
                                 struct errmsg *em);
 void infile_close(struct infile *f);
 
+/* Has a program written to the regular file since infile_open()? After a temporary copy has replaced
+ * the file, later changes do not count. */
+bool infile_has_changed(struct infile *f);
+
+/* Forget the changes so far, before the file is read again from its start. Returns false, and forgets
+ * nothing, if the size has changed. */
+bool infile_forget_changes(struct infile *f);
+
+/* ERR_CONFLICT if `refuses_changes` is set, and the file has changed. */
+ERR_RESULT enum err infile_check(struct infile *f, struct errmsg *em);
+
+/* Warn that the file `name`, and `more` others, have changed. Thread: main. */
+void infile_warn_changed(const char *name, size_t more);
+
 /* An http_read_fn. If the file grows, only its initial length is read.
+ *   ERR_CONFLICT   from infile_check(); the node then never receives the end of the file
  *   ERR_TRUNCATED  the file became shorter
  *   ERR_CANCELLED  interrupt_seen() while waiting for a pipe or a terminal */
 ERR_RESULT enum err infile_read(void *arg, void *out, size_t cap,

@@ -84,6 +84,8 @@ static void take_temp(struct local_unpack *u)
     struct infile *f = u->file;
     struct stat st = {0};
 
+    f->has_changed = infile_has_changed(f);
+    f->opened = (struct stat){0};
     infile_close(f);
     f->fd = u->out;
     u->out = -1;

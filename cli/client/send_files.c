@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file_change.h"
 #include "cli/client/blob_batch.h"
 #include "cli/client/download.h"
 #include "cli/client/infile.h"
@@ -155,6 +156,7 @@ static enum err send_file(struct pool_worker *w, struct file_sender *s,
     else if (e == ERR_OK)
         e = put_file(s, &r, entry, em);
     if (e == ERR_OK) {
+        s->sent->changes[entry] = infile_has_changed(&r.file);
         stat_cache_confirm(s->sent->cache, entry, r.file.fd);
         cache_hash(s, entry);
     }
@@ -188,16 +190,18 @@ static size_t size_of(const struct file_sender *s, size_t entry)
     return (size_t)s->sent->list->entries[entry].size;
 }
 
-/* Append a file to the body. Returns false if the file cannot be read or does not
+/* Append a file to the body. Returns false if the file cannot be read, is being written, or does not
  * have the listed size, which one spare byte reveals. */
 static bool append_file(struct send_batch *b, size_t entry)
 {
     size_t size = size_of(b->sender, entry), before = b->body.len;
     int fd = open(b->sender->sent->list->sources[entry], O_RDONLY | O_CLOEXEC);
-    bool ok = fd >= 0 &&
+    struct stat st;
+    bool ok = fd >= 0 && fstat(fd, &st) == 0 &&
               batch_add_head(&b->body, BATCH_CONTENT, size) == ERR_OK &&
               buf_reserve(&b->body, size + 1) == ERR_OK &&
-              read(fd, b->body.ptr + b->body.len, size + 1) == (ssize_t)size;
+              read(fd, b->body.ptr + b->body.len, size + 1) == (ssize_t)size &&
+              !file_has_changed(fd, &st);
 
     if (ok)
         stat_cache_confirm(b->sender->sent->cache, entry, fd);

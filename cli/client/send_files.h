@@ -20,6 +20,7 @@ struct sent_files {
     bool checks_known;
     char (*hashes)[HASH_TEXT_SIZE];
     enum err *failures; /* the read error of a skipped file, or ERR_OK */
+    bool *changes;      /* set if the file has changed while it was read */
 };
 
 /* Store the files on the node as cached files, and fill the arrays. `label` is

@@ -149,11 +149,14 @@ static enum err pass_descriptor(void *arg, void *out, size_t cap,
                                 size_t *len_out)
 {
     const struct blob_upload *u = arg;
+    /* The node notices only the changes from now on. */
+    enum err e = infile_check(u->f, u->f->em);
 
     /* If this fails, the node refuses the upload. */
-    (void)fd_pass_send(u->channel, "", 1, u->f->fd);
+    if (e == ERR_OK)
+        (void)fd_pass_send(u->channel, "", 1, u->f->fd);
     *len_out = 0;
-    return ERR_OK;
+    return e;
 }
 
 static void read_progress(void *arg)
@@ -166,6 +169,9 @@ static void read_progress(void *arg)
         if (done > u->f->done && done <= u->f->size)
             infile_skip(u->f, done - u->f->done, false);
     }
+    /* A node up to 0.7.0 notices no change, but it gives up once it cannot report its progress. */
+    if (u->f->refuses_changes && infile_has_changed(u->f))
+        (void)shutdown(u->channel, SHUT_RDWR);
 }
 
 /* Returns the id of a new channel in `u->channel`, which is borrowed from *grant; NULL if the
@@ -206,14 +212,22 @@ static enum err put_descriptor(struct cli *c, struct blob_upload *u,
     }
     if (u->channel >= 0)
         close(u->channel);
-    if (e == ERR_OK && out->status < 300)
+    if (e == ERR_OK && out->status < 300) {
         infile_skip(f, f->size - f->done, false);
+        if (f->refuses_changes && infile_has_changed(f))
+            cli_warn(
+                "%s changed near the end of the upload. If the node has "
+                "version 0.7.0 or older, the stored copy may be inconsistent.",
+                f->name);
+    }
     if (e != ERR_OK || out->status != 415)
         return e;
     http_reply_clear(out);
     /* The node has moved the position, which both descriptors share. */
     infile_seek(f, 0);
-    return ERR_AGAIN;
+    *out = (struct http_reply){0};
+    e = infile_check(f, em);
+    return e == ERR_OK ? ERR_AGAIN : e;
 }
 
 /* ---- the resumable upload ---- */
@@ -339,12 +353,17 @@ static enum err put_with_any_base(struct cli *c, struct blob_upload *u,
 {
     bool is_hash_required = u->f->hash[0] != '\0';
     enum err e = put_with_base(c, u, path, base, out, em);
+    bool is_changed;
 
     if (has_problem(out, "blob_partial"))
         e = put_with_base(c, u, path, base, out, em);
+    is_changed = e == ERR_CONFLICT && u->f->has_changed;
     if (u->delta->base == NULL ||
-        !(has_problem(out, "blob_partial") || has_problem(out, "no_space") ||
-          has_problem(out, "hash_mismatch")))
+        !(is_changed || has_problem(out, "blob_partial") ||
+          has_problem(out, "no_space") || has_problem(out, "hash_mismatch")))
+        return e;
+    /* Only a change during the next attempt makes that inconsistent, unless the hash is signed. */
+    if ((is_hash_required || !infile_forget_changes(u->f)) && is_changed)
         return e;
     if (!is_hash_required)
         u->f->hash[0] = '\0';

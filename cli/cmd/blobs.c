@@ -72,8 +72,8 @@ static enum err print_added(const struct cli *c, const char *name, json_t *v)
 
 /* If `count` is set, any thread may call this; see struct infile. */
 static enum err add_file(struct cli *c, const char *name, const char *tag,
-                         atomic_uint_fast64_t *count, json_t **out,
-                         struct errmsg *em)
+                         atomic_uint_fast64_t *count, bool *has_changed,
+                         json_t **out, struct errmsg *em)
 {
     struct infile f;
     enum err e = infile_open(&f, name, em);
@@ -81,12 +81,14 @@ static enum err add_file(struct cli *c, const char *name, const char *tag,
     f.count = count;
     if (e == ERR_OK)
         e = send_file(c, &f, tag, out, em);
+    *has_changed = e == ERR_OK && infile_has_changed(&f);
     infile_close(&f);
     return e;
 }
 
 static enum err add_unpacked(struct cli *c, const struct opts *o,
-                             const char *name, json_t **out, struct errmsg *em)
+                             const char *name, bool *has_changed, json_t **out,
+                             struct errmsg *em)
 {
     char new_name[PATH_MAX];
     struct infile f;
@@ -96,6 +98,7 @@ static enum err add_unpacked(struct cli *c, const struct opts *o,
         e = infile_unpack(c, o, false, &f, new_name, em);
     if (e == ERR_OK)
         e = send_file(c, &f, opts_value(o, "tag"), out, em);
+    *has_changed = e == ERR_OK && infile_has_changed(&f);
     infile_close(&f);
     return e;
 }
@@ -154,6 +157,7 @@ static enum err add_one(struct cli *c, const struct opts *o,
     enum add_method method = choose_method(o, excludes, name);
     struct errmsg em = {0};
     json_auto_t *v = NULL;
+    bool has_changed = false;
     enum err e;
 
     if (method == ADD_UNREADABLE)
@@ -165,9 +169,12 @@ static enum err add_one(struct cli *c, const struct opts *o,
     if (method == ADD_COLLECTION)
         e = collection_add(c, o, &name, 1, excludes, &v, &em);
     else if (infile_unpack_is_wanted(o))
-        e = add_unpacked(c, o, name, &v, &em);
+        e = add_unpacked(c, o, name, &has_changed, &v, &em);
     else
-        e = add_file(c, name, opts_value(o, "tag"), NULL, &v, &em);
+        e = add_file(c, name, opts_value(o, "tag"), NULL, &has_changed, &v,
+                     &em);
+    if (has_changed)
+        infile_warn_changed(name, 0);
     if (e == ERR_OK)
         e = print_added(c, name, v);
     if (e != ERR_OK)
@@ -187,6 +194,7 @@ enum { SMALL_CONNECTIONS = 64, LARGE_CONNECTIONS = 2 };
 struct added_file {
     atomic_bool is_done; /* set last */
     enum err e;
+    bool has_changed;
     json_t *v;         /* the node's response */
     struct errmsg *em; /* the error message; NULL if out of memory */
 };
@@ -213,8 +221,8 @@ static enum err add_nth(struct pool_worker *w, void *arg, size_t i,
     struct file_adder *a = arg;
     struct added_file *f = &a->files[i];
 
-    f->e = add_file(&w->cli, opts_arg(a->o, a->first + i), NULL, w->done, &f->v,
-                    em);
+    f->e = add_file(&w->cli, opts_arg(a->o, a->first + i), NULL, w->done,
+                    &f->has_changed, &f->v, em);
     if (f->e != ERR_OK)
         f->em = malloc(sizeof *f->em);
     if (f->em != NULL)
@@ -244,6 +252,8 @@ static void print_result(struct file_adder *a, size_t i)
 {
     struct added_file *f = &a->files[i];
 
+    if (f->has_changed)
+        infile_warn_changed(opts_arg(a->o, a->first + i), 0);
     if (f->e == ERR_OK)
         f->e = print_added(a->c, opts_arg(a->o, a->first + i), f->v);
     if (f->e != ERR_OK)

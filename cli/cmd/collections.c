@@ -14,6 +14,7 @@
 #include "base/base64.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/client/infile.h"
 #include "cli/client/legacy.h"
 #include "cli/client/send_files.h"
 #include "cli/cmd/cmd.h"
@@ -269,6 +270,18 @@ static enum err note_failures(struct cli *c, const struct sent_files *s,
     return ERR_NOT_FOUND;
 }
 
+static void warn_of_changes(const struct sent_files *s)
+{
+    const char *first = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < s->list->len; i++)
+        if (s->changes[i] && count++ == 0)
+            first = s->list->sources[i];
+    if (count > 0)
+        infile_warn_changed(first, count - 1);
+}
+
 /* The hashes come from the node, so each node has its own cache. */
 static struct stat_cache *open_cache(const struct cli *c, const struct opts *o,
                                      const struct tree_list *l)
@@ -291,7 +304,8 @@ static enum err add_list(struct cli *c, const struct opts *o,
 
     s.hashes = calloc(l->len, sizeof *s.hashes);
     s.failures = calloc(l->len, sizeof *s.failures);
-    if (s.hashes == NULL || s.failures == NULL)
+    s.changes = calloc(l->len, sizeof *s.changes);
+    if (s.hashes == NULL || s.failures == NULL || s.changes == NULL)
         goto done;
     choose_name(l, name, sizeof name);
     s.cache = open_cache(c, o, l);
@@ -310,10 +324,13 @@ static enum err add_list(struct cli *c, const struct opts *o,
         if (e != ERR_CONFLICT && e != ERR_NOT_FOUND)
             break;
     }
+    if (e == ERR_OK)
+        warn_of_changes(&s);
 done:
     stat_cache_close(s.cache);
     free(s.hashes);
     free(s.failures);
+    free(s.changes);
     return e;
 }
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file_change.h"
 #include "base/minmax.h"
 #include "cli/util/stat_cache.h"
 #include "cli/util/tree_read.h"
@@ -80,15 +81,13 @@ static enum err fail_file(const struct tar_source *s, bool has_changed)
 
 static enum err open_file(struct tar_source *s, uint64_t size)
 {
-    struct stat st;
-
     s->fd =
         open(s->list->sources[s->next - 1], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (s->fd < 0 || fstat(s->fd, &st) != 0)
+    if (s->fd < 0 || fstat(s->fd, &s->opened) != 0)
         return fail_file(s, false);
     s->left = size;
     hasher_init(&s->hasher, NULL, NULL);
-    return S_ISREG(st.st_mode) && (uint64_t)st.st_size == size
+    return S_ISREG(s->opened.st_mode) && (uint64_t)s->opened.st_size == size
                ? ERR_OK
                : fail_file(s, true);
 }
@@ -101,6 +100,8 @@ static enum err add_content(struct tar_source *s)
     if (got <= 0)
         return fail_file(s, got == 0);
     s->left -= (size_t)got;
+    if (s->left == 0 && file_has_changed(s->fd, &s->opened))
+        return fail_file(s, true);
     if (archive_write_data(s->archive, bytes, (size_t)got) != got)
         return ERR_NOMEM;
     return hasher_feed(&s->hasher, bytes, (size_t)got);

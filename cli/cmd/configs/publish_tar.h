@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #include "base/buf.h"
 #include "base/err.h"
@@ -30,6 +31,7 @@ struct tar_source {
     int fd;               /* of the current file, or -1 */
     uint64_t left;        /* bytes of that file */
     struct hasher hasher; /* likewise */
+    struct stat opened;   /* likewise */
 };
 
 /* Is `list` one file, rather than a folder? */

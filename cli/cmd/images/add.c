@@ -334,12 +334,16 @@ static enum err send_file(struct cli *c, const struct opts *o,
     path_auto_t p = {0}, base = {0};
     enum err e = infile_open(&f, w->file, em);
 
+    f.refuses_changes = true;
     if (e == ERR_OK && device_is_block(w->file))
         prepare_device(c, w, &f);
     if (e == ERR_OK)
         e = infile_unpack(c, o, true, &f, new_name, em);
     if (e == ERR_OK && w->signer != NULL)
         e = image_sign_file(c, w->signer, &w->ref, &f, &made, em);
+    /* A change also explains why the file seemed damaged. */
+    if (e != ERR_CANCELLED && infile_check(&f, em) != ERR_OK)
+        e = ERR_CONFLICT;
     if (e != ERR_OK) {
         infile_close(&f);
         return e;

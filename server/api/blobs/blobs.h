@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include "base/buf.h"
@@ -113,13 +114,15 @@ struct upload_job {
         uint64_t size; /* as announced */
         uint64_t
             reserved; /* the part of the reserved space that is still unused */
-        int channel, fd; /* for the client's descriptor; -1: none */
+        int channel, fd;      /* for the client's descriptor; -1: none */
+        struct stat received; /* of `fd` */
     } sparse;
     struct blob *base;           /* see upload_use_base(); NULL: none */
     uint64_t copy_end;           /* of the latest COPY record */
     struct delta_decoder *delta; /* NULL: the body is not a delta */
     struct upload_target target;
-    bool is_part; /* see upload_begin_part() */
+    bool is_part;         /* see upload_begin_part() */
+    bool refuses_changes; /* of the client's file, while the node reads it */
     /* Inspects the first piece of the content, and may refuse the upload by replying.
      * May be NULL. */
     void (*begun)(struct call *c, const char *bytes, size_t len);

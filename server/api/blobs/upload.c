@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "base/base64.h"
+#include "base/file_change.h"
 #include "base/holes.h"
 #include "base/minmax.h"
 #include "crypto/tree.h"
@@ -627,10 +628,13 @@ static void end_descriptor(struct call *c)
 
     if (u->sparse.fd < 0) {
         u->sparse.fd = descriptors_receive(u->sparse.channel, upload_device(c));
-        if (u->sparse.fd < 0)
+        if (u->sparse.fd < 0 || fstat(u->sparse.fd, &u->sparse.received) != 0)
             refuse_descriptor(c);
         else if (u->begun != NULL)
             inspect_first_bytes(c);
+    } else if (u->refuses_changes &&
+               file_has_changed(u->sparse.fd, &u->sparse.received)) {
+        refuse_descriptor(c);
     } else if (u->size < u->sparse.size) {
         if (body_has_digest(c))
             copy_step(c);

@@ -155,6 +155,8 @@ async function folders({ atlas, hazel }) {
   await atlas.run('cp -a site b; echo $PWD/b/.env >rules; firn add $PWD/b --exclude-from rules >&2 && firn ls b');
   await atlas.run(String.raw`cp -a site c; printf '%s\n' c '+ /bin/run' '/*/*' "$(dirname $PWD)/*/*/*" '/srv/*/.env' >rules; ` +
     'firn add $PWD/c --exclude-from rules >&2 && firn ls c');
+  await atlas.run('echo >growing; while echo >>growing; do sleep 0.01; done & firn add -q growing >hash; code=$?; kill $!; ' +
+    'firn rm growing >&2; exit $code');
 }
 
 /** @param {Hosts} hosts */
@@ -242,6 +244,7 @@ async function images({ laptop, birch, hazel, ivy }) {
   await laptop.run('firn images add base:1 5.raw --os linux --arch amd64 --label team=web');
   await laptop.request('PUT /images/base/2', { body: 'a small disk' });
   await laptop.run('firn images add base:1 2.raw', { expect: code.failed });
+  await laptop.run('cat 5.raw | firn images add base:1 -');
   await laptop.run('firn images promote base:1 stable');
   await laptop.run('firn images promote base:2 stable --from 3', { expect: code.failed });
   await all(streams, (stream) => stream.until({ event: 'channel', version: '1' }));
