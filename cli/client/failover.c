@@ -59,6 +59,7 @@ struct listed_member {
     uint64_t probed_ms;
     bool is_idempotent; /* it recognizes an Idempotency-Key */
     bool is_excluded;   /* from the running request */
+    bool is_full;       /* it has reported a lack of space */
 };
 
 struct failover {
@@ -68,11 +69,15 @@ struct failover {
     size_t len;
     struct listed_member *successor; /* of a member that has failed, or NULL */
     unsigned restarts;
+    bool seeks_space;         /* a search omits the members that are full */
+    struct errmsg full_error; /* see failover_leave_full() */
 
     /* A shared address is the only entry of `members`, and its probe is `http`. */
     bool is_shared;
     struct http_member chosen; /* has served the requests so far */
-    uint64_t takeover_ms;      /* the end of the wait for the first member */
+    struct http_member full[DRAWS_MAX];
+    size_t full_len;
+    uint64_t takeover_ms; /* the end of the wait for the first member */
 
     /* of the running request */
     struct http_member excluded[DRAWS_MAX]; /* at a shared address */
@@ -145,6 +150,9 @@ static bool is_bound_to_excluded(struct failover *f)
     for (size_t i = 0; i < f->excluded_len; i++)
         if (is_bound_to(f, &f->excluded[i]))
             return true;
+    for (size_t i = 0; f->seeks_space && i < f->full_len; i++)
+        if (is_bound_to(f, &f->full[i]))
+            return true;
     return false;
 }
 
@@ -180,17 +188,39 @@ static bool find_successor(struct failover *f)
     for (size_t i = 1; i < f->len && f->successor == NULL; i++) {
         struct listed_member *m = &f->members[(at + i) % f->len];
 
-        if (!m->is_excluded && probe(m, PROBE_MS) == MEMBER_READY)
+        if (!m->is_excluded && !(f->seeks_space && m->is_full) &&
+            probe(m, PROBE_MS) == MEMBER_READY)
             f->successor = m;
     }
     return f->successor != NULL;
+}
+
+/* Like find_successor(), after the current member has refused a request for lack of space. */
+static bool find_space(struct failover *f)
+{
+    bool is_found;
+
+    if (f->full_len == DRAWS_MAX)
+        return false;
+    if (f->is_shared)
+        f->full[f->full_len++] = http_login(f->http)->member;
+    else
+        f->current->is_full = true;
+    f->successor = NULL;
+    f->seeks_space = true;
+    is_found = find_successor(f);
+    f->seeks_space = false;
+    return is_found;
 }
 
 static void warn_of_change(const struct listed_member *from,
                            const struct listed_member *to)
 {
     cli_warn("%s %s; using %s instead.", http_base(from->probe),
-             reasons[from->state], http_base(to->probe));
+             from->is_full && from->state >= MEMBER_CUT_OFF
+                 ? "is out of storage space"
+                 : reasons[from->state],
+             http_base(to->probe));
 }
 
 static void adopt_bound_member(struct failover *f)
@@ -368,6 +398,7 @@ enum attempt_result {
     ATTEMPT_FINAL,
     ATTEMPT_MISSING, /* the member may not have received a version or the token yet */
     ATTEMPT_STALE,   /* the leader has not confirmed the response */
+    ATTEMPT_FULL,    /* the member lacks the space, and has changed nothing */
     ATTEMPT_REFUSED, /* the member has failed, and has changed nothing */
     ATTEMPT_LOST     /* the member has failed, possibly after the change */
 };
@@ -394,6 +425,7 @@ static enum attempt_result judge_attempt(enum err e, const struct http_reply *r)
         enum attempt_result result;
     } problems[] = {{"image_not_found", ATTEMPT_MISSING},
                     {"channel_unresolved", ATTEMPT_MISSING},
+                    {"no_space", ATTEMPT_FULL},
                     {"kv_no_majority", ATTEMPT_REFUSED},
                     {"too_busy", ATTEMPT_LOST},
                     {"kv_unknown", ATTEMPT_LOST},
@@ -445,6 +477,7 @@ static enum err attempt(struct failover *f, struct http_request rq,
     f->active_ms = clock_mono_ms();
     rq.idempotency_key = has_key ? f->key : NULL;
     e = http_attempt(f->http, &rq, out, em);
+    f->current->is_full |= !f->is_shared && strcmp(out->stale, "no_space") == 0;
     if (!http_is_read(&rq) && judge_attempt(e, out) == ATTEMPT_LOST)
         doubt_add(http_doubt(f->http), &rq);
     return e;
@@ -489,6 +522,8 @@ static bool prepare_repetition(struct failover *f,
         return false;
     if (result == ATTEMPT_MISSING && !exclude_current(f))
         return false;
+    if (result == ATTEMPT_FULL && !find_space(f))
+        return false;
     if (result != ATTEMPT_MISSING && failing_ms > 0)
         (void)poll(NULL, 0, PAUSE_MS);
     if (!find_successor(f) && result == ATTEMPT_MISSING)
@@ -498,11 +533,20 @@ static bool prepare_repetition(struct failover *f,
            (next->is_idempotent && clock_mono_ms() < f->key_ms + KEY_LIFE_MS);
 }
 
+static void swap_replies(struct http_reply *a, struct http_reply *b)
+{
+    struct http_reply old = *a;
+
+    *a = *b;
+    *b = old;
+}
+
 static enum err send_to_any(struct failover *f, const struct http_request *rq,
                             struct http_reply *out, struct errmsg *em)
 {
     struct slice body = rq->read == http_read_slice ? *(struct slice *)rq->arg
                                                     : (struct slice){0};
+    reply_auto_t first_full = {0};
     uint64_t failed_ms = 0;
 
     /* A caller that sends a doubtful write in another form must not get a new key. */
@@ -513,6 +557,8 @@ static enum err send_to_any(struct failover *f, const struct http_request *rq,
     }
     for (;;) {
         enum err e = f->successor != NULL ? use_successor(f, em) : ERR_OK;
+        enum attempt_result result;
+        bool is_repeated;
 
         if (e != ERR_OK)
             return e;
@@ -525,8 +571,13 @@ static enum err send_to_any(struct failover *f, const struct http_request *rq,
             return e;
         if (failed_ms == 0)
             failed_ms = clock_mono_ms();
-        if (!prepare_repetition(f, rq, judge_attempt(e, out),
-                                clock_mono_ms() - failed_ms))
+        result = judge_attempt(e, out);
+        is_repeated =
+            prepare_repetition(f, rq, result, clock_mono_ms() - failed_ms);
+        /* If all members are full, the caller gets the response of the first. */
+        if (result == ATTEMPT_FULL && is_repeated == (first_full.status == 0))
+            swap_replies(out, &first_full);
+        if (!is_repeated)
             return e;
         http_reply_clear(out);
         if (em != NULL)
@@ -642,4 +693,22 @@ bool failover_move(struct http *h)
         return false;
     (void)probe(f->current, PROBE_MS); /* for the reason in the warning */
     return use_successor(f, NULL) == ERR_OK;
+}
+
+bool failover_leave_full(struct cli *c, struct errmsg *em)
+{
+    struct failover *f = http_failover(c->http);
+
+    if (f == NULL || strcmp(c->problem, "no_space") != 0 ||
+        http_is_forwarded(c->http) || interrupt_seen())
+        return false;
+    if (*f->full_error.text == '\0')
+        f->full_error = *em;
+    if (!find_space(f) || use_successor(f, NULL) != ERR_OK) {
+        *em = f->full_error;
+        return false;
+    }
+    *em = (struct errmsg){0};
+    *c->problem = '\0';
+    return true;
 }

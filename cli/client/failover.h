@@ -2,7 +2,8 @@
  *
  * A member is verified and probed before it is used, and again while it is silent. A request is
  * repeated if it is a read, if the member has certainly not applied it, or if the cluster recognizes
- * its Idempotency-Key. Any other write whose response is lost has an unknown outcome.
+ * its Idempotency-Key. Any other write whose response is lost has an unknown outcome. A member with a
+ * full disk is left only after it has refused a request, because it still serves reads and deletions.
  *
  * The members are those of a list of URLs. A single HTTPS URL with a token of the cluster may be that
  * of a load balancer or a floating address, so it counts as a *shared address*, at which a new
@@ -13,6 +14,7 @@
 
 #include "cli/client/http.h"
 
+struct cli;
 struct failover;
 
 enum failover_mode {
@@ -42,6 +44,13 @@ bool failover_restart(struct http *h);
 /* Change to another member that is ready, in any mode. Returns false if there is none, or if the
  * requests are forwarded. May block for seconds. */
 bool failover_move(struct http *h);
+
+/* For a step that has failed, in any mode. If `c->problem` is "no_space", change to a member that has not
+ * refused for that reason, clear the error, and return true. The caller then repeats the step, so its
+ * input must be repeatable. If no such member is ready, `em` receives the first of those refusals.
+ *
+ * FAILOVER_REQUEST does the same for a single request. May block for seconds. */
+bool failover_leave_full(struct cli *c, struct errmsg *em);
 
 /* Has the user listed several URLs? */
 bool failover_has_list(const struct http *h);

@@ -56,6 +56,14 @@ void infile_close(struct infile *f)
         close(f->fd);
 }
 
+bool infile_is_repeatable(const char *name)
+{
+    struct stat st;
+
+    return strcmp(name, "-") != 0 && stat(name, &st) == 0 &&
+           S_ISREG(st.st_mode);
+}
+
 bool infile_has_changed(struct infile *f)
 {
     f->has_changed = f->has_changed || file_has_changed(f->fd, &f->opened);

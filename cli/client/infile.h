@@ -41,6 +41,9 @@ ERR_RESULT enum err infile_open(struct infile *f, const char *name,
                                 struct errmsg *em);
 void infile_close(struct infile *f);
 
+/* Can `name` be opened and read a second time? Only a regular file can. */
+bool infile_is_repeatable(const char *name);
+
 /* Has a program written to the regular file since infile_open()? After a temporary copy has replaced
  * the file, later changes do not count. */
 bool infile_has_changed(struct infile *f);

@@ -46,6 +46,7 @@ struct file_sender {
     uint64_t bytes;      /* of the other files */
     atomic_size_t found; /* hashed files that the node had */
     atomic_size_t missed; /* hashed files that the node lacked */
+    atomic_bool is_node_full;
 };
 
 static bool expects_hits(struct file_sender *s)
@@ -130,6 +131,8 @@ static enum err put_file(struct file_sender *s, struct file_reader *r,
     r->file.stop = r->worker->stop;
     e = upload_blob(&r->worker->cli, &r->file, "/api/v1/blobs?keep=cache",
                     &base, &reply, em);
+    if (strcmp(r->worker->cli.problem, "no_space") == 0)
+        atomic_store(&s->is_node_full, true);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)
@@ -417,6 +420,8 @@ enum err send_files(struct cli *c, const struct sent_files *sent,
         if (s.large_len < BATCH_CONNECTIONS)
             config.connections = BATCH_CONNECTIONS;
         e = pool_run(c, &config, em);
+        if (atomic_load(&s.is_node_full))
+            strcpy(c->problem, "no_space");
     }
     free(s.large);
     free(s.small);

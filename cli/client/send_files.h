@@ -24,7 +24,8 @@ struct sent_files {
 };
 
 /* Store the files on the node as cached files, and fill the arrays. `label` is
- * that of the progress bar. The message of an error names the file.
+ * that of the progress bar. The message of an error names the file. If the node lacks
+ * space, `c->problem` is "no_space".
  *
  * The files that the cache knows are not read. The node is assumed to have them, unless
  * `checks_known` is set; then those that it lacks are read and uploaded. */

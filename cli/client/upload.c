@@ -465,6 +465,7 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
     }
     if (e == ERR_OK && can_resume && !is_resumable && tus_needs_parts(out))
         e = put_in_parts(c, &u, path, out, em);
+    problem_read_code(out, c->problem);
     return e;
 }
 

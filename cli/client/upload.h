@@ -19,7 +19,7 @@
 #include "cli/client/infile.h"
 
 /* PUT the file to `path`, which is /api/v1/blobs or the path of an image, with any query. `base` is the
- * route that lists an earlier version, or NULL for no delta. Results are those of infile_put(). */
+ * route that lists an earlier version, or NULL for no delta. Results are those of infile_put(), and `c->problem` is set. */
 ERR_RESULT enum err upload_blob(struct cli *c, struct infile *f,
                                 const char *path, const struct path *base,
                                 struct http_reply *out, struct errmsg *em);

@@ -11,6 +11,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/client/failover.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
 #include "cli/client/legacy.h"
@@ -137,10 +138,16 @@ static enum err add_url(struct cli *c, const struct opts *o, const char *url)
     char name[IMPORT_URL_SIZE];
     struct errmsg em = {0};
     json_auto_t *v = NULL;
-    enum err e =
-        import_run(c, o, "/api/v1/imports", url,
-                   json_pack("{s:s*}", "tag", opts_value(o, "tag")), &v, &em);
+    enum err e;
 
+    *c->problem = '\0'; /* of the previous argument */
+    do {
+        json_decref(v);
+        v = NULL;
+        e = import_run(c, o, "/api/v1/imports", url,
+                       json_pack("{s:s*}", "tag", opts_value(o, "tag")), &v,
+                       &em);
+    } while (e != ERR_OK && failover_leave_full(c, &em));
     cli_redact_url(url, name, sizeof name);
     import_print_note(c, json_object_get(v, "import"));
     if (e == ERR_OK)
@@ -160,19 +167,24 @@ static enum err add_one(struct cli *c, const struct opts *o,
     bool has_changed = false;
     enum err e;
 
+    *c->problem = '\0'; /* of the previous argument */
     if (method == ADD_UNREADABLE)
         cli_note(c, "not added: %s: %s", name, strerror(errno));
     if (method == ADD_EXCLUDED)
         cli_note(c, "not added: %s: it matches --exclude", name);
     if (method == ADD_UNREADABLE || method == ADD_EXCLUDED)
         return ERR_OK;
-    if (method == ADD_COLLECTION)
+    if (method == ADD_COLLECTION) {
         e = collection_add(c, o, &name, 1, excludes, &v, &em);
-    else if (infile_unpack_is_wanted(o))
-        e = add_unpacked(c, o, name, &has_changed, &v, &em);
-    else
-        e = add_file(c, name, opts_value(o, "tag"), NULL, &has_changed, &v,
-                     &em);
+    } else {
+        do
+            e = infile_unpack_is_wanted(o)
+                    ? add_unpacked(c, o, name, &has_changed, &v, &em)
+                    : add_file(c, name, opts_value(o, "tag"), NULL,
+                               &has_changed, &v, &em);
+        while (e != ERR_OK && infile_is_repeatable(name) &&
+               failover_leave_full(c, &em));
+    }
     if (has_changed)
         infile_warn_changed(name, 0);
     if (e == ERR_OK)
@@ -195,6 +207,7 @@ struct added_file {
     atomic_bool is_done; /* set last */
     enum err e;
     bool has_changed;
+    bool lacks_space;  /* on the node */
     json_t *v;         /* the node's response */
     struct errmsg *em; /* the error message; NULL if out of memory */
 };
@@ -221,8 +234,12 @@ static enum err add_nth(struct pool_worker *w, void *arg, size_t i,
     struct file_adder *a = arg;
     struct added_file *f = &a->files[i];
 
+    if (atomic_load(&f->is_done))
+        return ERR_OK;
+    *w->cli.problem = '\0';
     f->e = add_file(&w->cli, opts_arg(a->o, a->first + i), NULL, w->done,
                     &f->has_changed, &f->v, em);
+    f->lacks_space = strcmp(w->cli.problem, "no_space") == 0;
     if (f->e != ERR_OK)
         f->em = malloc(sizeof *f->em);
     if (f->em != NULL)
@@ -267,9 +284,33 @@ static void print_ready(void *arg)
     struct file_adder *a = arg;
 
     while (a->printed < a->len && atomic_load(&a->files[a->printed].is_done)) {
+        if (a->files[a->printed].lacks_space && failover_has_list(a->c->http))
+            return; /* see retry_elsewhere() */
         progress_erase();
         print_result(a, a->printed++);
     }
+}
+
+/* If the member has lacked the space for some files, change to another, and mark them as not done. */
+static bool retry_elsewhere(struct file_adder *a)
+{
+    struct errmsg *why;
+
+    print_ready(a);
+    why = a->printed < a->len ? a->files[a->printed].em : NULL;
+    if (why == NULL)
+        return false;
+    strcpy(a->c->problem, "no_space");
+    if (!failover_leave_full(a->c, why))
+        return false;
+    for (struct added_file *f = a->files + a->printed; f < a->files + a->len;
+         f++) {
+        if (!f->lacks_space)
+            continue;
+        free(f->em);
+        *f = (struct added_file){0};
+    }
+    return true;
 }
 
 /* Print the remaining results. Files without a result were interrupted. */
@@ -307,7 +348,9 @@ static enum err add_files(struct cli *c, const struct opts *o, size_t first,
         return ERR_NOMEM;
     }
     snprintf(label, sizeof label, "%zu files", len);
-    e = pool_run(c, &config, &em);
+    do
+        e = pool_run(c, &config, &em);
+    while (e == ERR_OK && retry_elsewhere(&a));
     print_rest(&a, e, &em);
     free(a.files);
     return a.e;

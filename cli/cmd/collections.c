@@ -14,6 +14,7 @@
 #include "base/base64.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/client/failover.h"
 #include "cli/client/infile.h"
 #include "cli/client/legacy.h"
 #include "cli/client/send_files.h"
@@ -353,7 +354,9 @@ enum err collection_add(struct cli *c, const struct opts *o,
     if (e == ERR_OK) {
         note_unsafe_links(c, &l);
         warn_empty_folders(&l);
-        e = add_list(c, o, &l, &uncarried, out, em);
+        do
+            e = add_list(c, o, &l, &uncarried, out, em);
+        while (e != ERR_OK && failover_leave_full(c, em));
     }
     tree_list_clear(&l);
     uncarried_clear(&uncarried);

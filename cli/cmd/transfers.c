@@ -249,6 +249,9 @@ enum err transfer_result(struct cli *c, const struct transfer_view *t,
                     ? t->error
                     : "the transfer failed; see `firn logs` for the reason");
     problem_add_request(em, t->request_id);
+    /* The command reacts as if the node had refused the request. */
+    if (strcmp(t->error_code, "no_space") == 0)
+        snprintf(c->problem, sizeof c->problem, "%s", t->error_code);
     return err_from_code(t->error_code);
 }
 

@@ -922,11 +922,7 @@ static enum err await_second_replica(struct cli *c, const struct add_request *w,
 /* Would a second attempt add the same content? A URL or a name can change, and a pipe is consumed. */
 static bool is_repeatable(const struct add_request *w)
 {
-    struct stat st;
-
-    return w->is_file ? strcmp(w->file, "-") != 0 && stat(w->file, &st) == 0 &&
-                            S_ISREG(st.st_mode)
-                      : text_is_hash(w->file);
+    return w->is_file ? infile_is_repeatable(w->file) : text_is_hash(w->file);
 }
 
 /* An upload and its blob exist on one member, so all steps start again on the next one. A version
@@ -941,6 +937,8 @@ static enum err add_with_copies(struct cli *c, const struct opts *o,
     failover_set_mode(c->http, FAILOVER_SEQUENCE);
     for (;;) {
         enum err e = add_image(c, o, w, out, em);
+        /* A member that lacks the space for a URL or a name has added no version of it. */
+        bool may_leave_full = is_repeatable(w) || (e != ERR_OK && !w->is_file);
 
         if (e == ERR_OK && has_sent_policy)
             e = check_policy(c, w, em);
@@ -951,7 +949,8 @@ static enum err add_with_copies(struct cli *c, const struct opts *o,
         if (e == ERR_OK && failover_is_enabled(c->http) &&
             !opts_has(o, "detach") && !api_flag(*out, "unchanged"))
             e = await_second_replica(c, w, em);
-        if (e == ERR_OK || !is_repeatable(w) || !failover_restart(c->http))
+        if (e == ERR_OK || !((is_repeatable(w) && failover_restart(c->http)) ||
+                             (may_leave_full && failover_leave_full(c, em))))
             return e;
         *em = (struct errmsg){0};
         json_decref(*out);
