@@ -183,6 +183,11 @@ enum err frames_send(struct frames *f, uint8_t type, struct slice head,
         return ERR_TOO_LARGE;
     memcpy(begin, &len, sizeof len);
     begin[4] = type;
+    /* A queue that never empties would otherwise reach its limit with bytes that are already sent. */
+    if (f->out_sent > f->out.len / 2) {
+        buf_drop_front(&f->out, f->out_sent);
+        f->out_sent = 0;
+    }
     e = buf_reserve(&f->out, HEAD + head.len + content.len);
     if (e != ERR_OK)
         return e;
