@@ -421,7 +421,7 @@ enum err send_files(struct cli *c, const struct sent_files *sent,
             config.connections = BATCH_CONNECTIONS;
         e = pool_run(c, &config, em);
         if (atomic_load(&s.is_node_full))
-            strcpy(c->problem, "no_space");
+            snprintf(c->problem, sizeof c->problem, "no_space");
     }
     free(s.large);
     free(s.small);

@@ -300,7 +300,7 @@ static bool retry_elsewhere(struct file_adder *a)
     why = a->printed < a->len ? a->files[a->printed].em : NULL;
     if (why == NULL)
         return false;
-    strcpy(a->c->problem, "no_space");
+    snprintf(a->c->problem, sizeof a->c->problem, "no_space");
     if (!failover_leave_full(a->c, why))
         return false;
     for (struct added_file *f = a->files + a->printed; f < a->files + a->len;

@@ -362,9 +362,9 @@ static enum exclude_match match_full_path(struct exclude_rule *r,
     for (size_t i = 0; i < top->len; i++) {
         struct full_path f = {r->pattern, path, strlen(top->paths[i]), 0};
 
-        if (strlen(inner_of(p)) > WILDCARD_PATH_MAX - f.top_end)
+        if (snprintf(path, sizeof path, "%s%s", top->paths[i], inner_of(p)) >
+            WILDCARD_PATH_MAX)
             continue;
-        stpcpy(stpcpy(path, top->paths[i]), inner_of(p));
         f.own_at = *inner_of(p) != '\0' ? f.top_end
                                         : (size_t)(strrchr(path, '/') - path);
         m = judge_full_path(r, p, top, &f);

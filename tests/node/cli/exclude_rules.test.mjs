@@ -109,16 +109,21 @@ const isStray = ({ line }) => /^\s|\s$|^[-+] \s/.test(line);
 // A class explains that Firn leaves out a path, or with `less` that it does not, if `when` holds for one
 // rule and for the path or a folder above it. An inclusion has the opposite effect in a file of rules.
 
+const REPEATED_SLASH = { only: '--exclude', name: 'a full path may repeat a slash before its first wildcard', when: (r, e) =>
+  isAbsolute(r) && /^[^*?[]*\/\//.test(r.pattern) && matchesFull({ pattern: r.pattern.replace(/\/+/g, '/') }, e) };
+
 const FROM_RELEASE = [
   { name: 'a wildcard stands for the named folder or one above it', when: (r, e) => isAbsolute(r) && !isLiteralUpToSite(r) && matchesFull(r, e) },
+  REPEATED_SLASH,
 ];
 
 const FROM_RSYNC = [
   { name: 'a rule may be a full path', when: (r, e) => isAbsolute(r) && matchesFull(r, e) },
+  REPEATED_SLASH,
   { name: 'a rule may begin with the name of the folder', when: ({ pattern }, e) => /^\/?site\//.test(pattern) &&
     matches(pattern, `/site${e.inner}${e.isFolder && pattern.endsWith('***') ? '/' : ''}`) },
-  { only: '--exclude', name: 'the name of the folder also matches deeper folders', when: ({ pattern }, e) => e.inner.includes('/site/') &&
-    /^[./].*site\//.test(pattern) && matches(pattern.slice(pattern.indexOf('/site/') + 1), e.inner) },
+  { only: '--exclude', name: 'the name of the folder also matches deeper folders', when: ({ pattern }, e) => `${e.inner}/`.includes('/site/') &&
+    /^[./].*site\//.test(`${pattern}/`) && matches(pattern.slice(`${pattern}/`.indexOf('/site/') + 1), e.inner) },
   { only: '--exclude', name: 'a pattern sees the path as the command has it', when: ({ pattern }, e) =>
     matches(pattern, e.typed) || matches(pattern, `site${e.inner}`) },
   { only: '--exclude', name: '"./" anchors a pattern', when: ({ pattern }, e) => pattern.startsWith('./') && matchesInside(pattern.slice(1), e) },
