@@ -425,7 +425,9 @@ static void note_mirror_command(const struct cli *c, const struct opts *o,
     for (size_t i = 0; i < excludes->len; i++) {
         const struct exclude_rule *r = &excludes->rules[i];
 
-        if (!r->is_from_file && (!r->is_incidental || r->is_used))
+        /* A full path in a file does not apply to a mirror in another place. */
+        if (r->is_from_file ? r->local_prefix > 0 && !r->is_include
+                            : !r->is_incidental || r->is_used)
             print_exclude_option("exclude", r->text + r->local_prefix);
     }
     for (size_t i = 0; (file = opts_nth(o, "exclude-from", i)) != NULL; i++)

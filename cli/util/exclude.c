@@ -43,23 +43,42 @@ void exclude_note_received(struct exclude_list *l, struct slice path)
 
 /* ---- the decision ---- */
 
-/* Drop leading components until a receiver would match the path. */
-static size_t find_local_prefix(const struct exclude_rule *r,
-                                const struct exclude_path *p)
+static bool matches_received(struct exclude_rule rest, size_t prefix,
+                             const struct exclude_path *p)
 {
     const struct exclude_path received = {.source = p->source + p->name_at,
                                           .is_folder = p->is_folder,
                                           .targets =
                                               (const char *const[]){NULL}};
-    struct exclude_rule rest = *r;
-    char *slash;
 
-    while (exclude_match_rule(&rest, &received, NULL) == MATCH_NONE &&
-           (slash = strchr(rest.pattern, '/')) != NULL) {
-        rest.text += slash + 1 - rest.pattern;
-        rest.pattern = slash + 1;
+    rest.pattern += prefix;
+    rest.is_from_file &= prefix == 0;
+    return exclude_match_rule(&rest, &received, NULL) != MATCH_NONE;
+}
+
+/* Drop leading components until a receiver would match the path. The rest is a value of --exclude.
+ * The rest of a full path with wildcards stays anchored, or it would also match deeper files. */
+static size_t find_local_prefix(const struct exclude_rule *r,
+                                const struct exclude_path *p)
+{
+    const char *pattern = r->pattern, *at, *deep = strstr(pattern, "**");
+    size_t prefix = 0;
+
+    if (matches_received(*r, 0, p))
+        return 0;
+    if (*pattern == '/' && strpbrk(pattern, "*?[") != NULL)
+        for (at = pattern;
+             (at = strchr(at + 1, '/')) != NULL && (deep == NULL || at < deep);)
+            if (matches_received(*r, (size_t)(at - pattern), p))
+                prefix = (size_t)(at - pattern);
+    if (prefix > 0)
+        return prefix;
+    while ((at = strchr(pattern + prefix, '/')) != NULL) {
+        prefix = (size_t)(at + 1 - pattern);
+        if (matches_received(*r, prefix, p))
+            break;
     }
-    return (size_t)(rest.text - r->text);
+    return prefix;
 }
 
 /* A rule keeps the first of its most specific misses. */
@@ -100,7 +119,7 @@ bool exclude_matches(struct exclude_list *l, const struct exclude_path *path)
         is_missed |= m == MATCH_MISSED || m == MATCH_MISSED_BROADLY;
         if (m < MATCH_FULL_PATH)
             continue;
-        if (!r->is_used && !r->is_from_file)
+        if (!r->is_used)
             r->local_prefix = find_local_prefix(r, path);
         r->is_used = true;
         if (r->is_include && m == MATCH_DIRECT)

@@ -24,18 +24,18 @@ struct exclude_rule {
     bool is_incidental;
     /* The *head* of a pattern such as "/srv/www/?/x" or "./a/x" names a local folder: "/srv/www/". */
     size_t head_len; /* 0: the pattern has no head */
-    char *
-        real_head; /* without links or a trailing slash; NULL: no such folder */
+    /* Without links or a trailing slash; NULL: no such folder. */
+    char *real_head;
 
     /* What the paths have shown so far. */
     bool is_used;
-    bool
-        has_head_inside; /* a received folder contains a folder like the head */
-    bool
-        needs_parents; /* it matched only through the folders above the source */
-    size_t
-        local_prefix; /* bytes of `text` that name folders above the source */
-    char *missed;     /* a full path that it matches without effect, or NULL */
+    /* A received folder contains a folder like the head. */
+    bool has_head_inside;
+    /* It matched only through the folders above the source. */
+    bool needs_parents;
+    /* Bytes of `text` that name folders above the source. */
+    size_t local_prefix;
+    char *missed; /* a full path that it matches without effect, or NULL */
     bool is_miss_specific; /* `missed` matters even if the rule is used */
     bool is_miss_reported, are_parents_reported;
 };

@@ -112,6 +112,16 @@ test('a rule of rsync keeps its meaning below a folder of the same name', async 
   assert.deepEqual(names(mirror).filter((name) => name.endsWith('.json')), ['a.json', 'mine.json', `${root.slice(1)}/sub/c.json`].sort());
 });
 
+test('the command that send prints keeps the files that full paths exclude, in a mirror elsewhere', async (t) => {
+  const root = writeFiles(tempDir(t), { ...SITE, 'site/sub/.env': '', 'site/sub/b.pem': '' });
+  const input = `${root}/*/.env\n${root}/site/up/\n*.key\n${root}/**/*.pem\n`;
+  const { err } = await a.succeed(['send', join(root, 'site'), '--exclude-from', '-'], { input });
+  const args = /^ {2}firn (get --delete .*)/m.exec(err)[1].replaceAll("'", '').split(' ');
+  const cwd = writeFiles(tempDir(t), { 'site/.env': '', 'site/up/own': '', 'site/own.key': '', 'site/sub/own.pem': '', 'site/old': '' });
+  await a.succeed(args, { cwd, input });
+  assert.deepEqual(names(cwd), ['.env', 'index', 'own.key', 'sub', 'sub/.env', 'sub/own.pem', 'up', 'up/own']);
+});
+
 test('a rule in --exclude works or warns, also with -q', async (t) => {
   const cwd = writeFiles(tempDir(t), SITE);
   const { out, err } = await a.succeed(['send', '-q', 'site', '--exclude=- .env', '--exclude=/site/up', '--exclude=H *.key'], { cwd });
