@@ -1200,6 +1200,25 @@ struct proof_request {
     struct http_member member;
 };
 
+/* A proxy's response says nothing about the token. */
+static enum err say_no_proof(const struct http *h, long status,
+                             struct errmsg *em)
+{
+    if (status >= 500) {
+        err_set(em,
+                "no node answers at %s; a proxy responded with HTTP status %ld",
+                h->base, status);
+        return ERR_UNREACHABLE;
+    }
+    err_set(em,
+            "The server at %s has not proved that it knows this token, so the "
+            "token was not sent.\n"
+            "A proxy or another server may have responded in place of the node "
+            "(HTTP status %ld).",
+            h->base, status);
+    return ERR_AUTH;
+}
+
 /* Request a proof on a new connection, without the token. The certificate must verify with
  * `authorities`; NULL: any certificate will do. */
 static enum err request_proof(struct http *h, struct proof_request *p,
@@ -1216,6 +1235,7 @@ static enum err request_proof(struct http *h, struct proof_request *p,
     enum err e = close_connections(h);
     struct http anonymous = *h;
 
+    p->result = PROOF_NONE;
     proof_path(h->login.token, path);
     anonymous.node = NULL;
     anonymous.login = (struct http_login){.pin = LOGIN_ANY_PIN};
@@ -1233,11 +1253,14 @@ static enum err request_proof(struct http *h, struct proof_request *p,
     h->cb_err = anonymous.cb_err;
     h->has_proxy_failed = anonymous.has_proxy_failed;
     h->has_connected = anonymous.has_connected;
-    if (e == ERR_OK && p->reply->status >= 500)
-        e = say_unreachable(h, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK && p->reply->status < 500)
         p->result = proof_check(h->login.token, p->reply, peer_certificate(h),
                                 &p->member);
+    if (e == ERR_OK && p->result == PROOF_NONE &&
+        (p->reply->is_foreign || !p->reply->has_request_id))
+        e = say_no_proof(h, p->reply->status, em);
+    else if (e == ERR_OK && p->reply->status >= 500)
+        e = say_unreachable(h, em);
     http_reply_clear(p->reply);
     return e;
 }

@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 
 import { code, fails, firn, lines, program } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { serve } from '../lib/server.mjs';
@@ -57,6 +58,18 @@ test('the response of a proxy is neither a success nor a missing item', async (t
     const fake = await fakeNode(t, { other: () => answer });
     for (const args of [['kv', 'rm', 'k'], ['untag', 'a'], ['tags'], ['kv', 'get', 'k']])
       await fake.fails(args, code.failed, /is it a firn node|in place of the node/);
+  }
+});
+
+test('the response of a proxy does not discredit a token of the cluster', async (t) => {
+  const node = await startNode(t);
+  const owner = { env: { FIRN_TOKEN: node.ownerToken() } };
+  await node.succeed(['cluster', 'new']);
+  const env = { FIRN_TOKEN: await node.output(['token', 'new', '-q', 'ci', '--cluster'], owner) };
+  for (const [status, exit] of [[302, code.failed], [403, code.failed], [503, code.noNode]]) {
+    const fake = await fakeNode(t, { other: () => ({ status, type: 'text/html', text: '' }) });
+    const { err } = await fake.fails(['images', 'ls'], exit, new RegExp(`proxy.*HTTP status ${status}`), { env });
+    assert.doesNotMatch(err, /revoked|is firnd running/);
   }
 });
 
