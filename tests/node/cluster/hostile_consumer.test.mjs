@@ -2,7 +2,7 @@
 // As a control, a full member then sends the same messages. docs/consumers covers document entries.
 
 import assert from 'node:assert/strict';
-import { createPrivateKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { createPrivateKey, randomBytes, sign } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ import {
 } from '../lib/raw_peer.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { serve } from '../lib/server.mjs';
+import { newPrivateKey } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const RAFT = '/firn/raft/6';
@@ -53,7 +54,7 @@ async function snapshot(term) {
   return bytes([5], varints(term, 1, 1, 1, 1, 1, 1), sized(leader.id), sized(data));
 }
 
-const newId = () => generateKeyPairSync('ed25519').publicKey.export({ format: 'der', type: 'spki' }).subarray(-32);
+const newId = () => Buffer.from(newPrivateKey().export({ format: 'jwk' }).x, 'base64url');
 const someone = { added: newId(), expelled: newId(), expired: newId(), code: newId(), otherCode: newId() };
 
 /** A MEMBERS frame with one record, which `from` has signed. */

@@ -8,6 +8,10 @@ import { tempDir } from './scope.mjs';
 
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex'); // precedes the seed
 
+/** An Ed25519 key. Node.js 20 can deadlock in the export of a key from generateKeyPairSync(). */
+export const newPrivateKey = () =>
+  createPrivateKey({ key: Buffer.concat([PKCS8_ED25519, randomBytes(32)]), format: 'der', type: 'pkcs8' });
+
 const FIELDS = {
   image: ['version', 'hash', 'size', 'format'],
   channel: ['channel', 'version', 'hash', 'counter', 'expires'],
@@ -36,8 +40,7 @@ const base64 = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part)
  * `sign(fields)` signs a statement, or any string.
  */
 export function newPublisher(scope, label = 'ci') {
-  // Node.js 20 can deadlock in the export of a key from generateKeyPairSync().
-  const privateKey = createPrivateKey({ key: Buffer.concat([PKCS8_ED25519, randomBytes(32)]), format: 'der', type: 'pkcs8' });
+  const privateKey = newPrivateKey();
   const { d, x } = privateKey.export({ format: 'jwk' });
   const [seed, publicBytes] = [d, x].map((value) => Buffer.from(value, 'base64url'));
   const idBytes = randomBytes(8);

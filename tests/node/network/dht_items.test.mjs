@@ -2,12 +2,13 @@
 // items, so these DHT nodes are mocks.
 
 import assert from 'node:assert/strict';
-import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { randomBytes, sign } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { test } from 'node:test';
 
 import { Firnd } from '../lib/firnd.mjs';
+import { newPrivateKey } from '../lib/signing.mjs';
 import { STEP_MS, until } from '../lib/wait.mjs';
 
 // A failed peer is looked up again only after 30 seconds.
@@ -17,8 +18,8 @@ const bytes = (text) => Buffer.from(text, 'latin1');
 const bencoded = (text) => `${text.length}:${text}`;
 
 function newKey() {
-  const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-  return { privateKey, id: Buffer.from(publicKey.export({ format: 'jwk' }).x, 'base64url') };
+  const privateKey = newPrivateKey();
+  return { privateKey, id: Buffer.from(privateKey.export({ format: 'jwk' }).x, 'base64url') };
 }
 
 /** The fields of a response with an item of `owner`: a DNS packet with one TXT record. */

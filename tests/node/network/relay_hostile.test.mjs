@@ -1,7 +1,6 @@
 // Malicious members that act as relays.
 
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
@@ -9,6 +8,7 @@ import { join, pathOf, startHosts } from '../lib/cables.mjs';
 import { noise, pattern, writeRandom } from '../lib/content.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { newPrivateKey } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const ANSWERS = ['accepted', 'no_way', 'too_far', 'loop', 'not_allowed', 'busy'];
@@ -29,7 +29,7 @@ const liar = (name, nodes, env) => ({
 /** Data directories by name, with keys that give the nodes ascending ids in the order of `names`. */
 function dirsInIdOrder(t, names) {
   const hex = (text) => Buffer.from(text, 'base64url').toString('hex');
-  const keys = names.map(() => generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' }))
+  const keys = names.map(() => newPrivateKey().export({ format: 'jwk' }))
     .sort((p, q) => hex(p.x) < hex(q.x) ? -1 : 1);
   return Object.fromEntries(names.map((name, i) => {
     const dir = tempDir(t);

@@ -2,7 +2,6 @@
 // neighbour's crash, and the ordinary events that must cause neither.
 
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -13,6 +12,7 @@ import { configHelpers } from '../lib/configs.mjs';
 import { leaderOf } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { newPrivateKey } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 /** @typedef {import('../lib/firnd.mjs').Firnd} Firnd */
@@ -61,7 +61,7 @@ async function startMembers(t, hosts, ...args) {
  */
 async function dirWithRank(t, members, position) {
   for (;;) {
-    const { d: seed, x: id } = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' });
+    const { d: seed, x: id } = newPrivateKey().export({ format: 'jwk' });
     const scores = await Promise.all(members.map(async (member) =>
       (await members[0].addBytes(Buffer.concat([Buffer.from(id, 'base64url'), Buffer.from(member.id, 'hex')]))).hash));
     if (scores.filter((score) => score > scores[0]).length !== position) continue;
