@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { code } from '../../lib/cli.mjs';
 import { admit, keysOf, untilLinked } from '../../lib/cluster.mjs';
 import { pattern } from '../../lib/content.mjs';
+import { tempDir } from '../../lib/scope.mjs';
 import { freePort, serve } from '../../lib/server.mjs';
 import { newPublisher } from '../../lib/signing.mjs';
 import { until } from '../../lib/wait.mjs';
@@ -39,6 +40,14 @@ const member = [cluster, other, async ({ atlas, nodes: { birch } }) => {
   await until('birch has the keys', async () => (await keysOf(birch)).state === 'ready');
 }];
 
+const lostVoter = [other, async ({ atlas, nodes: { birch } }) => {
+  await birch.api('POST', '/cluster', { json: {} });
+  await admit(birch, atlas);
+  await until('atlas has the keys', async () => (await keysOf(atlas)).state === 'ready');
+  await birch.stop();
+  await until('atlas has no leader', async () => (await keysOf(atlas)).state === 'no_leader');
+}];
+
 const versions = (...all) => all.map((it) => ({ atlas }) => atlas.api('PUT', `/images/web/${it}`, { body: disk(it) }));
 const stable = (...all) => all.map((it) => api('PUT', '/images/web/stable', { version: `${it}` }));
 const channel = [cluster, versions(1, 2, 3), stable(1, 2)];
@@ -50,6 +59,14 @@ const overlay = [versions(1), 'images overlay web:1 vm.qcow2'];
 
 const revision = [cluster, files, 'publish app motd'];
 const revisions = [revision, 'publish app notes'];
+const applied = ({ atlas }) => until('the follower has the revision', async () =>
+  (await atlas.api('GET', '/configs/app/followers')).items[0]?.revision === 1);
+function follow(scene) {
+  const child = scene.atlas.spawn(['follow', 'app', join(tempDir(scene), 'copy')]);
+  scene.after(() => child.kill('SIGKILL'));
+}
+const staged = [revision, follow, applied, 'publish app notes --stages 1 --settle 1h'];
+const pauseOfStages = { observe: async ({ atlas }) => [`paused ${(await atlas.api('GET', '/configs/app/rollout')).paused}`] };
 const signedRevision = [cluster, files, key, 'publish app motd --sign $key'];
 
 const follower = {
@@ -214,6 +231,9 @@ export const JOBS = [
   job('publish app --rollback', [revisions]),
   job('publish app --rollback --sign $key', [signedRevision, 'publish app notes --sign $key']),
   job('publish app --delete', [revision]),
+  job('publish app --pause', [staged], pauseOfStages),
+  job('publish app --resume', [staged, 'publish app --pause'], pauseOfStages),
+  job('publish app --forget atlas', [revision, 'follow app copy --once'], follower),
   job('follow app copy --once', [cluster, files, 'publish app site'], follower),
   job('follow app copy --once', [revision, 'follow app copy --once', 'publish app notes'], { when: 'a later revision', ...follower }),
 
@@ -264,6 +284,7 @@ export const JOBS = [
   job('cluster remove birch', [member, files, 'birch: add motd --tag t'], declined),
   job('cluster demote birch', [member]),
   job('cluster recover --yes', [cluster], { exit: code.failed }),
+  job('cluster recover --yes', [lostVoter], { when: 'after the loss of the voter', awaits: /recoveries/ }),
   job('cluster leave', [cluster]),
   job('cluster leave', [cluster], declined),
   job('cluster leave --stay-closed', [cluster]),
