@@ -1018,6 +1018,10 @@ static void print_losses(const struct cli *c, const json_t *report)
         cli_note(c, "On the other members, `firn doctor` names a file with any "
                     "changes that they lost.");
     } else if (json_array_size(discarded) > 0) {
+        cli_note(c, "This list can be incomplete. On each of those nodes, "
+                    "`firn doctor` names a");
+        cli_note(c, "file with its lost changes; on a consumer, it does so for "
+                    "an hour.");
         cli_note(c, "Before any new release, repeat the last one from before "
                     "the restore.");
         cli_note(c, "Otherwise a rollback skips that version, and `firn images "

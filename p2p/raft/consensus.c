@@ -78,7 +78,8 @@
 #define FORMER_PREFIX "former."
 #define FORMER_STAGING FORMER_PREFIX "new"
 #define FORMER_KEPT 3
-/* For how long a node reports discarded changes. Nobody visits each host to end its report. */
+/* How long a node reports discarded changes. The report of a consumer is short, because an operator
+ * cannot visit every host to end it. */
 #define DISCARDED_MS (UINT64_C(7) * 86400000)
 #define DISCARDED_CONSUMER_MS UINT64_C(3600000)
 

@@ -52,8 +52,8 @@ struct follow_offer {
     uint64_t settle_ms;
     struct hash release; /* the content of the newest revision */
     bool wants_watch, wants_heartbeat;
-    int64_t
-        refused; /* the newest or current revision, if the node does not serve it */
+    /* The newest or the current revision, if the node does not serve it. */
+    int64_t refused;
     bool has_fallbacks;
     size_t fallbacks_len;
     struct hash fallbacks[FOLLOW_FALLBACKS_MAX]; /* no rollback rejects them */

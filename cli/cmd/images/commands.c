@@ -185,6 +185,7 @@ static const struct cmd images_subcommands[] = {
          "a\n"
          "block device, such as the snapshot of a volume. If a regular file\n"
          "changes while it is read, the command fails and adds no version.\n"
+         "Writes through a memory mapping can go unnoticed.\n"
          "\n"
          "If FILE is an http, https or oci URL, the node downloads and "
          "unpacks\n"
