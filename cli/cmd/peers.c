@@ -441,8 +441,10 @@ static void print_statistics(struct cli *c, const char *who, const json_t *v)
     uint64_t lost = sent > received ? sent - received : 0;
     bool is_quic = strcmp(api_str(v, "by"), "quic") == 0;
     json_auto_t *peer = hint_peer(c, who);
-    bool is_iroh =
-        peer != NULL && strncmp(api_str(peer, "agent"), "firn/", 5) != 0;
+    /* The node's own refusal means that it knows no agent, as for stock iroh. */
+    bool is_iroh = peer != NULL
+                       ? strncmp(api_str(peer, "agent"), "firn/", 5) != 0
+                       : *c->problem != '\0';
 
     term_put(stdout, who);
     fputs("  ", stdout);
