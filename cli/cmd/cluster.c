@@ -522,6 +522,9 @@ static enum err check_identity(struct cli *c, bool was_member,
 
     if (e == ERR_OK)
         e = clones_refuse(c, was_admitted_before(cluster, start_ms), em);
+    /* The logins of the cluster end the access of a caller without a token. */
+    if (api_is_absent(c, e, API_ABSENT("token_required"), em))
+        return ERR_OK;
     if (e != ERR_OK && e != ERR_CONFLICT)
         err_append(em, "\nThis node has joined the cluster, but its identity "
                        "was not checked for "
