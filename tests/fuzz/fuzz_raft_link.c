@@ -140,6 +140,16 @@ void __wrap_consensus_retire(struct consensus *c, uint64_t epoch,
     REQUIRE(epoch > OWN_EPOCH && (flags & IS_CONSUMER) == 0);
 }
 
+/* check_message() expects every message, but the real function drops those of another leader. */
+MOCK(split_admits);
+bool __wrap_split_admits(struct consensus *c, const struct member_status *from,
+                         uint64_t id, struct slice message)
+{
+    REQUIRE(__real_split_admits(c, from, id, message) ||
+            (flags & IS_LEADER) != 0);
+    return true;
+}
+
 static const struct node_id *next_member(size_t *it, void *arg)
 {
     if (++*it > ((flags & IS_NON_MEMBER) != 0 ? FUZZ_SELF : FUZZ_PEER))
