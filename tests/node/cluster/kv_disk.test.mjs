@@ -13,6 +13,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const FILLER = Buffer.alloc(65536);
+const WRITES_MAX = 1000; // many segments
 
 const put = (node, key, body, ms) => callKey(node, 'PUT', key, { body, ms }).catch(() => ({}));
 const untilWritten = (node, key, body) => until(`"${key}" is written`, async () =>
@@ -32,11 +33,12 @@ async function startWithDisks(t, count) {
   return { nodes, fail: (node, pattern) => symlinkSync(join(node.dir, pattern), link), repair: () => rmSync(link) };
 }
 
-const fillUntil = (node, what, condition) => until(what, async () => {
-  for (let i = 0; i < 16 && !condition(); i++)
-    if ((await put(node, 'filler', FILLER, 1000)).status !== 200) break;
-  return condition();
-});
+/** Each write has its own time limit, because a busy machine needs long for some megabytes. */
+async function fillUntil(node, what, condition) {
+  for (let i = 0; i < WRITES_MAX && !condition(); i++)
+    await until(what, async () => condition() || (await put(node, 'filler', FILLER, 1000)).status === 200);
+  assert.ok(condition(), what);
+}
 
 describe('a failed flush', { concurrency: true }, () => {
   test('of a complete segment stops Raft until the disk works, and loses no key', async (t) => {
