@@ -27,7 +27,7 @@ struct exclude_rule {
     /* Without links or a trailing slash; NULL: no such folder. */
     char *real_head;
 
-    /* What the paths have shown so far. */
+    /* The matches of the paths so far set these fields. */
     bool is_used;
     /* A received folder contains a folder like the head. */
     bool has_head_inside;

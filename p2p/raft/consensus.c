@@ -95,7 +95,7 @@ static enum err predict_write(const struct consensus *c);
  * A member that joins receives all keys from the other members. The joining member's saved keys
  * belong to a log that no longer exists, so the file "state" is renamed to "state.old". If the
  * other members are lost before they have sent their keys, an operator can recover the cluster
- * from "state.old" (consensus_recover). What those keys have lost is saved later (discarded.h).
+ * from "state.old" (consensus_recover). The node saves its lost changes later (discarded.h).
  *
  * The files of the previous cluster are kept in "former.1", and those of earlier clusters in
  * "former.2" and "former.3". These files are kept because a node may have been removed by mistake

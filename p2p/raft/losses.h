@@ -15,7 +15,7 @@
  * and a key with a ttl belongs to a running program. */
 bool losses_is_lasting(const struct kv_entry *e);
 
-/* What the member knew about its former keys when it gave them up. */
+/* The state of the former keys when the member gave them up. */
 enum losses_hint {
     LOSSES_NO_HINT,
     LOSSES_AHEAD, /* they had changes that the leader lacked */

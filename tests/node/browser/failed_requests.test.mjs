@@ -35,7 +35,7 @@ const faults = {
   'a repetition': { acts: true },
 };
 
-/** `seen` lists the requests as `keyOf` names them. Those named `failing` get `fault`. */
+/** `seen` lists the requests as `keyOf` names them. The requests named `failing` get `fault`. */
 async function failingProxy(t, node) {
   const token = await node.untilOwnerToken();
   const proxy = { seen: [], keyOf: () => '' };

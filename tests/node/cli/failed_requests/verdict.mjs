@@ -1,4 +1,4 @@
-// What a command may do and say when one of its requests fails.
+// The permitted effects and messages of a command when one of its requests fails.
 //
 // A run has the result of Scene.attempt(), and `effect`, its changes(). A run with a fault names the `failing` request.
 // The `usual` run has no fault. Its `steps` include the changes that it has undone again, and `writes` maps each of its
