@@ -123,8 +123,8 @@ const struct setting config_settings[] = {
         "idle longest"),
     INT("http.max_idle_connections", http_max_idle_connections, "256", 0,
         1000000,
-        "if more than this many HTTP connections are open, the node closes "
-        "each connection after sending its response, to free the connection's "
+        "while this many HTTP connections are idle, the node closes "
+        "each further connection after its response, to free the connection's "
         "buffer"),
     SIZE("http.connection_memory", http_connection_memory, "128KiB", 64 * KIB,
          16 * MIB,

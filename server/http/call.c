@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/fd_pass.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "server/http/body.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
@@ -741,12 +742,16 @@ static bool is_qemu(const struct call *c)
 }
 
 /* libmicrohttpd zeroes the buffer of a connection between requests, which makes the
- * buffer resident. The number of idle connections is therefore limited. */
+ * buffer resident. The number of idle connections is therefore limited. A connection with a running
+ * call, such as a stream or a long poll, is not idle. */
 static bool may_keep_alive(const struct call *c)
 {
+    const struct http_stats *stats = api_stats(c->api);
+    uint64_t open = atomic_load(&stats->connections);
+    uint64_t busy = min_u64(atomic_load(&stats->calls), open);
+
     return !api_is_stopping(c->api) &&
-           atomic_load(&api_stats(c->api)->connections) <=
-               c->config->http_max_idle_connections;
+           open - busy < c->config->http_max_idle_connections;
 }
 
 static bool is_change(const struct call *c)

@@ -296,6 +296,18 @@ void client_waits(struct client *p)
     pthread_mutex_unlock(&p->home->lock);
 }
 
+bool client_may_have_call(const struct client *p)
+{
+    bool has_call;
+
+    if (p == NULL)
+        return true;
+    pthread_mutex_lock(&p->home->lock);
+    has_call = p->has_target;
+    pthread_mutex_unlock(&p->home->lock);
+    return has_call;
+}
+
 /* ---- sweeping -----------------------------------------------------------*/
 
 static void give_up(struct client *p)

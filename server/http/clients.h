@@ -40,6 +40,9 @@ bool client_has_headers(struct client *p);
 void client_takes_body(struct client *p, bool takes);
 void client_waits(struct client *p);
 
+/* False if the latest call has ended, which spares a search of all calls. */
+bool client_may_have_call(const struct client *p);
+
 /* A client without a login counts as idle until its body is complete, which the next
  * client_has_headers() reports. Otherwise one byte a minute would hold a connection. */
 void client_owes_body(struct client *p);

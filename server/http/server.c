@@ -211,8 +211,9 @@ bool api_suspend(struct api *api, struct MHD_Connection *conn)
 
 void api_resume(struct api *api, struct MHD_Connection *conn)
 {
-    pthread_mutex_lock(&api->lock);
+    /* This wakes an HTTP thread, which would at once wait for the lock. */
     MHD_resume_connection(conn);
+    pthread_mutex_lock(&api->lock);
     api->suspended--;
     pthread_cond_broadcast(&api->changed);
     pthread_mutex_unlock(&api->lock);
@@ -325,7 +326,8 @@ static void on_connection(void *cls, struct MHD_Connection *conn,
         if (api_is_guarded(l->api, &l->addr))
             plain_text_detect(conn);
     } else {
-        call_on_closed(l->api, conn);
+        if (client_may_have_call(*context))
+            call_on_closed(l->api, conn);
         atomic_fetch_sub(&l->api->stats.connections, 1);
         clients_remove(*context);
         *context = NULL;

@@ -106,3 +106,21 @@ test('two thousand event streams fit into 64 MiB', async (t) => {
   assert.ok(bytes < 64 << 20 || isSanitized(), `${bytes} bytes`);
   for (const raw of streams) raw.close();
 });
+
+test('only idle connections count against keep-alive, and streams do not', async (t) => {
+  const node = await Firnd.start(t, { args: ['--http.max_idle_connections=8'] });
+  const all = await Promise.all(Array.from({ length: 20 }, () => listen(node)));
+  await until('all listen', () => all.every((r) => r.text.includes('retry')));
+  const isKeptAlive = async () => {
+    const raw = await Raw.open(node.http);
+    all.push(raw);
+    await raw.send(`GET /livez HTTP/1.1\r\nHost: ${node.http}\r\n\r\n`);
+    await until('the response has arrived', () => raw.text.includes('\r\n\r\n'));
+    return !/^connection: close/im.test(raw.text);
+  };
+  assert.ok(await isKeptAlive());
+
+  all.push(...await opened(node, 8));
+  await until('the node closes further connections', async () => !await isKeptAlive());
+  for (const raw of all) raw.close();
+});
