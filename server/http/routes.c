@@ -3,6 +3,16 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Returns the end of the literal segment at `pattern` if it equals `segment`, and otherwise NULL.
+ * Every request compares hundreds of segments, most of which differ in their first byte. */
+static const char *skip_literal(const char *pattern, const char *segment)
+{
+    for (; *pattern != '\0' && *pattern != '/'; pattern++, segment++)
+        if (*pattern != *segment)
+            return NULL;
+    return *segment == '\0' ? pattern : NULL;
+}
+
 /* If `spans` is set, "{*name}" takes the rest of the path instead of one segment. */
 static bool matches(const struct route *r, const struct uri *u, bool spans,
                     const char *args[CALL_MAX_PATH_ARGS])
@@ -11,24 +21,23 @@ static bool matches(const struct route *r, const struct uri *u, bool spans,
     size_t n = 0;
 
     for (size_t i = 0; i < u->segments_len; i++) {
-        size_t len = strcspn(p, "/");
         const char *s = u->segments[i];
 
-        if (len == 0)
+        /* Neither a literal nor a path argument is empty. */
+        if (*s == '\0')
             return false;
         if (*p == '{') {
-            /* A path argument must not be empty. */
-            if (*s == '\0')
-                return false;
             if (spans && p[1] == '*') {
                 args[n] = uri_path_from(u, i);
                 return args[n] != NULL;
             }
             args[n++] = s;
-        } else if (strlen(s) != len || memcmp(s, p, len) != 0) {
-            return false;
+            p += strcspn(p, "/");
+        } else {
+            p = skip_literal(p, s);
+            if (p == NULL)
+                return false;
         }
-        p += len;
         p += *p == '/';
     }
     if (*p == '\0' || u->rest == NULL)
@@ -51,17 +60,14 @@ static bool needs_span(const struct route_table *t, const struct uri *u)
     return true;
 }
 
-enum route_match route_find(const struct route_table *t, const struct uri *u,
-                            const char *method, const struct route **out,
-                            const char *args[CALL_MAX_PATH_ARGS])
+static enum route_match search_table(const struct route_table *t,
+                                     const struct uri *u, bool spans,
+                                     const char *method,
+                                     const struct route **out,
+                                     const char *args[CALL_MAX_PATH_ARGS])
 {
     enum route_match result = ROUTE_NO_PATH;
-    bool spans = needs_span(t, u);
 
-    if (strcmp(method, "HEAD") == 0)
-        method = "GET";
-    if (u->is_asterisk)
-        return ROUTE_NO_PATH;
     for (size_t i = 0; i < t->len; i++) {
         if (!matches(&t->at[i], u, spans, args))
             continue;
@@ -72,6 +78,22 @@ enum route_match route_find(const struct route_table *t, const struct uri *u,
         }
     }
     return result;
+}
+
+enum route_match route_find(const struct route_table *t, const struct uri *u,
+                            const char *method, const struct route **out,
+                            const char *args[CALL_MAX_PATH_ARGS])
+{
+    enum route_match result;
+
+    if (strcmp(method, "HEAD") == 0)
+        method = "GET";
+    if (u->is_asterisk)
+        return ROUTE_NO_PATH;
+    result = search_table(t, u, false, method, out, args);
+    return result != ROUTE_NO_PATH
+               ? result
+               : search_table(t, u, true, method, out, args);
 }
 
 void route_allow(const struct route_table *t, const struct uri *u,
