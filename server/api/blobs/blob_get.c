@@ -58,7 +58,7 @@ static bool is_fetching(const struct blob_open_job *get)
 
 static struct blob_feed take_feed(struct call *c, struct blob_open_job *get)
 {
-    struct blob_feed feed = {.api = c->api};
+    struct blob_feed feed = {.api = c->api, .is_head = c->is_head};
 
     if (get != NULL) {
         feed.reading = get->reading;

@@ -624,6 +624,22 @@ static struct MHD_Response *from_memory(struct blob *b, struct byte_range r)
     return out;
 }
 
+/* A verified copy of a short range also needs only one write, and no buffer that libmicrohttpd
+ * zeroes. Returns NULL if the range needs a reader, which hashes it and handles damage. */
+static struct MHD_Response *from_copy(struct blob *b, struct byte_range r)
+{
+    size_t len = (size_t)(r.end - r.begin);
+    struct MHD_Response *out = NULL;
+    void *bytes = malloc(len);
+
+    if (bytes != NULL && blob_try_read(b, r.begin, bytes, len))
+        out =
+            MHD_create_response_from_buffer(len, bytes, MHD_RESPMEM_MUST_FREE);
+    if (out == NULL)
+        free(bytes);
+    return out;
+}
+
 struct MHD_Response *blob_response(struct MHD_Connection *conn, struct blob *b,
                                    const struct blob_feed *feed,
                                    struct byte_range range)
@@ -632,9 +648,17 @@ struct MHD_Response *blob_response(struct MHD_Connection *conn, struct blob *b,
 
     if (feed->reading == NULL && range.begin == range.end)
         return MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
-    if (feed->reading == NULL && blob_fd(b) < 0 &&
-        blob_is_checked(b, range.begin / TREE_GROUP, tree_groups(range.end)))
-        return from_memory(b, range);
+    if (feed->reading == NULL && range.end - range.begin <= BLOCK_BYTES &&
+        blob_is_checked(b, range.begin / TREE_GROUP, tree_groups(range.end))) {
+        struct MHD_Response *out = NULL;
+
+        if (blob_fd(b) < 0)
+            out = from_memory(b, range);
+        else if (!feed->is_head)
+            out = from_copy(b, range);
+        if (out != NULL)
+            return out;
+    }
     r = reader_new(conn, b, feed);
     if (r == NULL)
         return NULL;

@@ -32,6 +32,7 @@ struct blob_feed {
     struct reading *reading; /* taken over, whatever the result */
     /* How long to wait for a group that is found damaged; 0: the response breaks off. */
     uint64_t repair_ms;
+    bool is_head; /* no bytes will be sent */
 };
 
 /* All of it, or one range. NULL: out of memory.
