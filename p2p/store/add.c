@@ -38,6 +38,8 @@
  *       small:      row, content and tag in one commit
  *       no row:     build the tree, flush both files, rename them, flush the
  *                   directory -> row and tag in one commit -> a handle, all checked
+ *       medium, no row, and the flushers are busy:
+ *                   share a pack and a commit with other adds (pack/add_queue.h)
  *       whole:      drop the new files -> tag
  *       partial, or whole and not flushed:
  *                   fill its files from the new ones and flush -> row and tag
@@ -87,6 +89,9 @@ struct store_add {
     char *staged;     /* the path of `data_fd` for a staged add; else NULL */
     bool is_unhashed; /* `values` has only a size */
     bool is_claim;    /* there is no content; see store_add_claim() */
+    bool is_medium;   /* all content stays in `buf` until a file needs it */
+    struct queued_add queued; /* of a medium blob */
+    int64_t location;         /* of its record in a pack; 0: none */
 
     enum row_owner owner; /* of a row that is made for it */
     bool has_expected;
@@ -752,7 +757,7 @@ static enum err end_hash(struct store_add *a)
     enum err e = ERR_OK;
 
     a->added.size = a->added.allocated = a->size;
-    if (a->size <= STORE_INLINE_MAX)
+    if (a->size <= STORE_INLINE_MAX || a->is_medium)
         hash_bytes(a->buf, a->size, &a->added.hash);
     else
         e = values_build(&a->values, NULL, NULL, &a->added.hash);
@@ -896,11 +901,21 @@ static enum err write_parents(void *arg, uint64_t index, const uint8_t *parents,
     return io_write_at(*fd, parents, n * TREE_PARENT, index * TREE_PARENT);
 }
 
-static enum err build_tree(struct store_add *a)
+static enum err write_medium(struct store_add *a)
+{
+    enum err e = end_data(a);
+
+    return e == ERR_OK ? values_end(&a->values) : e;
+}
+
+/* Complete both files in blobs/tmp/. */
+static enum err build_files(struct store_add *a)
 {
     struct hash root;
-    enum err e = add_open_tmp(a, ".tree", a->tree_name, &a->tree_fd);
+    enum err e = a->is_medium ? write_medium(a) : ERR_OK;
 
+    if (e == ERR_OK)
+        e = add_open_tmp(a, ".tree", a->tree_name, &a->tree_fd);
     if (e == ERR_OK && a->values.subtrees_len > 0)
         e = blob_set_file_len(a->tree_fd, tree_outboard_size(a->size));
     if (e == ERR_OK)
@@ -910,10 +925,13 @@ static enum err build_tree(struct store_add *a)
     return e;
 }
 
+/* The tree is written during the first flush, which leaves little for the second one. */
 static enum err flush_files(struct store_add *a)
 {
-    enum err e = store_flush(a->store, a->data_fd);
+    enum err e;
 
+    (void)sync_file_range(a->tree_fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+    e = store_flush(a->store, a->data_fd);
     return e == ERR_OK ? store_flush(a->store, a->tree_fd) : e;
 }
 
@@ -964,7 +982,7 @@ static enum err publish_files(struct job *j)
     enum err e = store_may_write(j->store);
 
     if (e == ERR_OK)
-        e = build_tree(a);
+        e = build_files(a);
     if (e == ERR_OK)
         e = flush_files(a);
     if (e == ERR_OK)
@@ -992,6 +1010,7 @@ static enum err put_row(struct job *j, struct db *db)
                       .is_proven = true,
                       .state = ROW_COMPLETE,
                       .held_bytes = a->size,
+                      .content = a->location,
                       .hole_bytes = a->size - a->added.allocated,
                       .added_ms = a->row.added_ms,
                       .used_ms = safe_until(a)};
@@ -1051,6 +1070,51 @@ static void files_published(struct job *j)
         job_db_write(j, put_row, row_made);
 }
 
+/* ---- a new medium blob ------------------------------------------------------*/
+
+static enum err put_packed_row(struct job *j, struct db *db)
+{
+    struct store_add *a = to_add(j);
+
+    count_written(a, a->size);
+    return put_row(j, db);
+}
+
+static void medium_packed(struct job *j)
+{
+    to_add(j)->has_landed = true;
+    finish_add(to_add(j));
+}
+
+static void medium_published(struct job *j)
+{
+    add_queue_end_turn(j->store);
+    files_published(j);
+}
+
+static void publish_medium(struct job *j)
+{
+    struct store_add *a = to_add(j);
+
+    /* The bytes of a pack whose commit has failed are promised again. */
+    room_promise(&j->store->room, (int64_t)a->written);
+    atomic_fetch_sub(&j->store->adding, (long long)a->written);
+    a->promised += a->written;
+    a->written = 0;
+    job_sync(j, publish_files, medium_published);
+}
+
+static void queue_medium(struct store_add *a)
+{
+    a->queued = (struct queued_add){
+        .job = &a->job,
+        .input = {&a->added.hash, a->buf, a->len, &a->location},
+        .put_rows = put_packed_row,
+        .packed = medium_packed,
+        .write_files = publish_medium};
+    add_queue_push(&a->queued);
+}
+
 /* ---- a partial blob, or one that is not flushed -----------------------------*/
 
 /* The groups of a partial blob count as checked once they are held. */
@@ -1074,7 +1138,7 @@ static enum err fill_blob(struct job *j)
     enum err e = store_may_write(j->store);
 
     if (e == ERR_OK)
-        e = build_tree(a);
+        e = build_files(a);
     if (e == ERR_OK)
         e = fill_files(a->blob, a->size, a->data_fd, a->tree_fd);
     if (e == ERR_OK && a->has_copies)
@@ -1256,7 +1320,10 @@ static void row_found(struct job *j)
         answer_add(j);
     } else if (!a->has_row) {
         a->change = ROW_MADE;
-        job_sync(j, publish_files, files_published);
+        if (a->is_medium)
+            queue_medium(a);
+        else
+            job_sync(j, publish_files, files_published);
     } else if (a->is_claim || is_whole(a)) {
         a->added.allocated -= a->row.hole_bytes;
         keep_complete(a);
@@ -1274,7 +1341,7 @@ static void add_entered(struct job *j)
     else if (a->size <= STORE_INLINE_MAX && !a->is_claim)
         job_db_write(j, put_small, small_put);
     else
-        job_db_read(j, find_row, row_found);
+        job_look(j, find_row, row_found);
 }
 
 static void add_arrived(struct job *j)
@@ -1355,6 +1422,22 @@ static void large_ended(struct job *j)
         add_arrived(j);
 }
 
+/* A pack has no holes. The space must be promised, because the bytes count only at their commit. */
+static bool fits_pack(const struct store_add *a)
+{
+    return a->size > STORE_INLINE_MAX && a->size <= STORE_BATCH_BLOB_MAX &&
+           a->len == a->size && a->staged == NULL && a->promised >= a->size &&
+           holes_count_data(a->buf, a->len, 0) == a->len;
+}
+
+static enum err hash_medium(struct job *j)
+{
+    struct store_add *a = to_add(j);
+    enum err e = check_room(a, a->len);
+
+    return e == ERR_OK ? end_hash(a) : e;
+}
+
 void store_add_finish(struct store_add *a, const struct hash *expected,
                       const char *tag, store_added_fn *done, void *arg)
 {
@@ -1372,8 +1455,11 @@ void store_add_finish(struct store_add *a, const struct hash *expected,
     if (e == ERR_OK && tag != NULL)
         tag_copy_name(a->tag.name, tag);
     job_init(&a->job, s);
+    a->is_medium = e == ERR_OK && fits_pack(a);
     /* The caller may be the loop, which must not wait for the last writes. */
-    if (e == ERR_OK && a->size > STORE_INLINE_MAX && !a->is_claim) {
+    if (a->is_medium) {
+        job_work(&a->job, hash_medium, add_arrived);
+    } else if (e == ERR_OK && a->size > STORE_INLINE_MAX && !a->is_claim) {
         job_sync(&a->job, end_large, large_ended);
     } else {
         a->job.err = e == ERR_OK && !a->is_claim ? end_hash(a) : e;

@@ -45,7 +45,6 @@
  */
 
 /* Threads that wait for the disk. */
-#define FLUSHERS 4
 #define BACKGROUND 2
 
 #define PROBE_MS 1000
@@ -570,6 +569,7 @@ static struct store *new_store(const struct store_config *cfg)
     s->files = (struct files){-1, -1, -1, -1};
     map_init(&s->blobs, HASH_SIZE, SIZE_MAX);
     map_init(&s->gates, HASH_SIZE, SIZE_MAX);
+    list_init(&s->add_queue.waiting);
     list_init(&s->idle);
     list_init(&s->stale);
     list_init(&s->watchers);

@@ -20,9 +20,12 @@
 #include "base/map.h"
 #include "store/db.h"
 #include "store/files.h"
+#include "store/pack/add_queue.h"
 #include "store/remove.h"
 #include "store/room.h"
 #include "store/store.h"
+
+#define FLUSHERS 4 /* threads */
 
 struct cache;
 struct deleted;
@@ -77,6 +80,7 @@ struct store {
                          threads read it, so it is changed under table_lock */
     struct map gates; /* hash to struct job: the holder of its gate */
     struct put_op *last_put; /* of the open group of small blobs; or NULL */
+    struct add_queue add_queue;
     struct list
         idle; /* struct blob in the table without references, longest idle
                          first */
