@@ -4,7 +4,11 @@
  *               -> run_batch (store thread) -> neighbours and listener are notified
  *               -> after the last batch of the job: done
  *
- * If a batch cannot be stored, all its writes fail; other batches continue. */
+ * If a batch cannot be stored, all its writes fail; other batches continue.
+ *
+ * Waiting jobs of one unordered write each are merged into one job, because a step of the store
+ * costs about as much as the write in it. If the merged job fails, each write is repeated alone,
+ * and thus gets its own result. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -392,6 +396,99 @@ static struct write_batch *new_batch(struct write_job *j)
     return b;
 }
 
+/* ---- merging -----------------------------------------------------------*/
+
+/* The argument of a merged job. */
+struct merged_writes {
+    struct doc *doc;
+    struct list jobs;          /* struct write_job, one for each write */
+    struct doc_write writes[]; /* copies */
+};
+
+static bool can_merge(const struct write_job *j, const struct write_job *first)
+{
+    const struct doc_write *w = &j->writes[0];
+
+    return j->len == 1 && w->is_unordered && w->content == DOC_BYTES &&
+           !w->may_remove && !w->is_backdated && !j->is_by_node &&
+           j->rank == 0 && node_id_equal(&j->author, &first->author);
+}
+
+/* The caller starts the batches of the jobs that are repeated. */
+static void finish_merged(enum err e, void *arg)
+{
+    struct merged_writes *m = arg;
+
+    for (size_t i = 0; !list_is_empty(&m->jobs); i++) {
+        struct write_job *j =
+            LIST_ENTRY(list_pop_front(&m->jobs), struct write_job, node);
+
+        if (e == ERR_OK || m->writes[i].err != e) {
+            j->writes[0] = m->writes[i];
+            finish_job(j);
+        } else if (m->doc->is_gone) {
+            finish_writes(j, 0, 1, e);
+        } else {
+            j->writes[0].is_unordered = false;
+            list_push_back(&m->doc->writer.jobs, &j->node);
+        }
+    }
+    free(m);
+}
+
+static size_t count_mergeable(const struct writer *w)
+{
+    const struct write_job *first =
+        LIST_ENTRY(w->jobs.next, struct write_job, node);
+    size_t len = 0;
+
+    LIST_FOREACH (it, next, &w->jobs) {
+        if (len == WRITER_BATCH ||
+            !can_merge(LIST_ENTRY(it, struct write_job, node), first))
+            break;
+        len++;
+    }
+    return len;
+}
+
+/* Replace the first jobs by a merged one. Without memory they stay separate. */
+static void merge_jobs(struct doc *doc)
+{
+    struct list *jobs = &doc->writer.jobs;
+    size_t len = count_mergeable(&doc->writer);
+    struct merged_writes *m;
+    struct write_job *merged;
+
+    if (len < 2)
+        return;
+    m = malloc(sizeof *m + len * sizeof *m->writes);
+    merged = malloc(sizeof *merged);
+    if (m == NULL || merged == NULL) {
+        free(m);
+        free(merged);
+        return;
+    }
+    *merged = (struct write_job){
+        .doc = doc,
+        .author = LIST_ENTRY(jobs->next, struct write_job, node)->author,
+        .writes = m->writes,
+        .len = len,
+        .done = finish_merged,
+        .arg = m};
+    list_init(&merged->guard.node); /* the original jobs keep their guards */
+    doc_hold(doc);
+    m->doc = doc;
+    list_init(&m->jobs);
+    for (size_t i = 0; i < len; i++) {
+        m->writes[i] =
+            LIST_ENTRY(jobs->next, struct write_job, node)->writes[0];
+        list_push_back(&m->jobs, list_pop_front(jobs));
+    }
+    list_insert_before(jobs->next, &merged->node);
+}
+
+/* ---- the queue ---------------------------------------------------------*/
+
 static void begin_batch(struct doc *doc)
 {
     struct write_job *j =
@@ -456,8 +553,10 @@ static void start_batches(struct doc *doc)
             w->is_renewing = false;
     }
     while (w->signing_len < SIGNING_MAX && !w->is_due && !w->is_renewing &&
-           !list_is_empty(&w->jobs))
+           !list_is_empty(&w->jobs)) {
+        merge_jobs(doc);
         begin_batch(doc);
+    }
     if (!is_gathering(w))
         submit_ready(w, STORING_MAX);
 }

@@ -65,6 +65,9 @@ struct doc_write {
      * take several commits, so an error other than MISMATCH may leave some of them deleted. */
     bool may_remove;
     bool asks_new; /* sets `is_new`, which costs a look-up */
+    /* As the only write of its call: it may take effect after later calls, which lets it share a
+     * batch with the writes of other callers. */
+    bool is_unordered;
 
     /* The answer. */
     enum err err;            /* OK: it is on disk

@@ -360,6 +360,7 @@ static void run_write(struct call *c, struct put *p)
     }
     *w = p->write;
     w->asks_new = true;
+    w->is_unordered = true;
     w->key = (struct slice){job->bytes, p->key.len};
     w->bytes = (struct slice){job->bytes + p->key.len, c->body.len};
     if (p->key.len > 0)
