@@ -25,17 +25,17 @@ import { measureFleetIdle } from './fleet_idle.mjs';
 import { measureFleetRebuild } from './fleet_rebuild.mjs';
 import { compareFolderUpdates } from './folder_again.mjs';
 import { compareGets } from './get.mjs';
-import { compareSmallGets } from './gets.mjs';
 import { compareHashes } from './hash.mjs';
 import { placeImages } from './images.mjs';
 import { compareImports } from './import.mjs';
 import { measureIrohRelay } from './iroh_relay.mjs';
 import { compareJobBytes, compareJobTimes, compareUnrelated, measureJobMemory } from './job.mjs';
-import { checkKeyLimits, compareKeys } from './kv.mjs';
+import { checkKeyLimits } from './kv.mjs';
 import { compareLargeDisk } from './large_disk.mjs';
 import { compareFastSwarm, compareHttps, measureMemoryLimit } from './links.mjs';
 import { machine } from './machine.mjs';
 import { compareNbd } from './nbd.mjs';
+import { compareServers } from './servers/compare.mjs';
 import { compareSignedLists } from './signed.mjs';
 import { compareSites } from './sites.mjs';
 import { compareSizes } from './sizes.mjs';
@@ -97,10 +97,9 @@ const PARTS = {
   catalogue: measureCatalogue,
   configs: compareConfigChanges,
   get: compareGets,
-  gets: compareSmallGets,
+  servers: compareServers,
   page: measurePage,
   topology: measureTopology,
-  kv: compareKeys,
   'kv-limits': checkKeyLimits,
 };
 

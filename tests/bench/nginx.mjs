@@ -27,6 +27,7 @@ function config(home, root, port, tls) {
         listen ${tls.host}:${port} ssl;
         ssl_certificate ${tls.cert};
         ssl_certificate_key ${tls.key};
+        ssl_session_tickets off;
         ssl_protocols TLSv1.3;`;
   return `
     user root;
@@ -39,6 +40,8 @@ function config(home, root, port, tls) {
       access_log off;
       sendfile on;
       tcp_nopush on;
+      dav_methods PUT;
+      create_full_put_path on;
       keepalive_requests 1000000000;
       client_body_temp_path ${home}/body;
       proxy_temp_path ${home}/proxy;
