@@ -112,6 +112,12 @@ const atomic_bool *job_watch_client(struct http_job *job)
     return &job->is_abandoned;
 }
 
+const atomic_bool *job_watch_reader(struct http_job *job)
+{
+    job->watches_reader = true;
+    return &job->is_abandoned;
+}
+
 bool client_has_left(int fd)
 {
     struct pollfd p = {.fd = fd, .events = POLLRDHUP};
@@ -258,6 +264,14 @@ void job_post(struct http_job_queue *q, struct http_job *job)
     mailbox_post(q->mailbox, &job->mail);
 }
 
+static void check_reader(struct http_job *job)
+{
+    if (job->was_half_closed || client_is_disconnected(job->client_fd))
+        complete_job(job, ERR_CANCELLED);
+    else
+        job->was_half_closed = client_has_left(job->client_fd);
+}
+
 void job_queue_expire(struct http_job_queue *q)
 {
     uint64_t now = loop_now_ms(q->node->loop);
@@ -268,6 +282,8 @@ void job_queue_expire(struct http_job_queue *q)
         job->has_expired = job->deadline_ms <= now;
         if (job->has_expired)
             complete_job(job, ERR_TIMEOUT);
+        else if (job->watches_reader)
+            check_reader(job);
         else if (job->watches_client && client_has_left(job->client_fd))
             atomic_store(&job->is_abandoned, true);
     }

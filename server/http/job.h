@@ -10,9 +10,10 @@
  *
  * Handlers use call_job() and call_run() of call.h for the HTTP side.
  *
- * Every job completes exactly once: with the result of the modules, with ERR_TIMEOUT, or
- * with ERR_CLOSED when the node stops. A late result is dropped, so a callback may store
- * results only while job_is_open(). The HTTP thread and the loop each hold a reference.
+ * Every job completes exactly once: with the result of the modules, with ERR_TIMEOUT, with
+ * ERR_CANCELLED after job_watch_reader(), or with ERR_CLOSED when the node stops. A late result is
+ * dropped, so a callback may store results only while job_is_open().
+ * The HTTP thread and the loop each hold a reference.
  *
  * Threads: as each function says. Between job_post() and `done`, a job belongs to the
  * loop. */
@@ -41,7 +42,7 @@ struct http_job {
     struct list open;
     uint64_t deadline_ms;
     atomic_int refs;
-    bool watches_client;
+    bool watches_client, watches_reader, was_half_closed;
     atomic_bool is_abandoned;
     bool is_complete;
 
@@ -104,6 +105,10 @@ void job_clear_timeout(struct http_job *job);
 /* [loop] For a long step: returns a flag that becomes true when nobody awaits the result any more,
  * because the client has disconnected or the job has completed. The flag is part of the job. */
 const atomic_bool *job_watch_client(struct http_job *job);
+
+/* [loop] The same for a job that changes nothing. It completes with ERR_CANCELLED when the client has
+ * left. A half-close counts only at the second check, because some clients half-close after each request. */
+const atomic_bool *job_watch_reader(struct http_job *job);
 
 /* [any] Has the client closed this socket? libmicrohttpd does not watch a suspended connection,
  * and keeps its socket open. */
