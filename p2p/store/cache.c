@@ -26,7 +26,9 @@
 #include "store/list.h"
 #include "store/named/superseded.h"
 #include "store/pack/reclaim.h"
+#include "store/scan.h"
 #include "store/store_int.h"
+#include "store/views/views.h"
 
 #define LOT 32           /* blobs deleted at once */
 #define USES 256         /* uses written in one step */
@@ -849,72 +851,6 @@ void cache_free(struct store *s)
 
 /* ---- what the blobs are here for -------------------------------------------*/
 
-enum err store_query_rows(struct store *s, const char *query, bool flag,
-                          enum err (*on_row)(sqlite3_stmt *st, void *arg),
-                          void *arg)
-{
-    sqlite3 *sql = NULL;
-    sqlite3_stmt *st = NULL;
-    enum err e = db_open_reader(s->db_file, &sql);
-    int rc = SQLITE_DONE;
-
-    if (e == ERR_OK &&
-        sqlite3_prepare_v2(sql, query, -1, &st, NULL) != SQLITE_OK)
-        e = ERR_IO;
-    if (e == ERR_OK)
-        sqlite3_bind_int(st, 1, flag);
-    while (e == ERR_OK && (rc = sqlite3_step(st)) == SQLITE_ROW)
-        e = on_row(st, arg);
-    sqlite3_finalize(st);
-    sqlite3_close(sql);
-    return e == ERR_OK && rc != SQLITE_DONE ? ERR_IO : e;
-}
-
-/* In the order of struct store_usage. The files of by-products count as those. */
-#define USAGE                                                                  \
-    "SELECT CASE WHEN state = 0 THEN 4 WHEN owner = 3 THEN 1 "                 \
-    "WHEN owner <> 1 THEN 0 "                                                  \
-    "WHEN hash IN (SELECT child FROM children JOIN blobs p "                   \
-    "ON p.hash = parent WHERE p.owner <> 3) THEN 3 "                           \
-    "WHEN hash IN (SELECT child FROM children) THEN 1 ELSE 2 END, "            \
-    "count(*), sum(held), sum(held - holes) FROM blobs WHERE ?1 GROUP BY 1"
-
-struct usage_op {
-    struct job job;
-    struct store_usage usage;
-    unsigned waits;
-    store_usage_fn *done;
-    void *arg;
-};
-
-static enum err add_usage(sqlite3_stmt *st, void *arg)
-{
-    struct store_usage *u = arg;
-    struct store_usage_part *const parts[] = {
-        &u->kept, &u->cache, &u->documents, &u->collections, &u->partial};
-    struct store_usage_part *p = parts[sqlite3_column_int(st, 0)];
-
-    p->blobs = db_column_u64(st, 1);
-    p->bytes = db_column_u64(st, 2);
-    p->allocated = db_column_u64(st, 3);
-    return ERR_OK;
-}
-
-static enum err find_usage(struct job *j)
-{
-    struct usage_op *op = LIST_ENTRY(j, struct usage_op, job);
-
-    return store_query_rows(j->store, USAGE, true, add_usage, &op->usage);
-}
-
-static void answer_usage(struct job *j)
-{
-    struct usage_op *op = LIST_ENTRY(j, struct usage_op, job);
-
-    op->done(j->err, &op->usage, op->arg);
-    op_free(op);
-}
-
 static enum err write_nothing(struct job *j, struct db *db)
 {
     return ERR_OK;
@@ -928,12 +864,65 @@ bool store_await_rows(struct job *j, unsigned *waits, job_fn *again)
     return true;
 }
 
-static void await_rows(struct job *j)
-{
-    struct usage_op *op = LIST_ENTRY(j, struct usage_op, job);
+struct usage_op {
+    struct view_job view;
+    struct store_usage usage;
+    struct store_usage_part cached_files;
+    unsigned waits;
+    store_usage_fn *done;    /* NULL: only `cached_files` is needed */
+    store_done_fn *measured; /* may be NULL */
+    void *arg;
+};
 
-    if (!store_await_rows(j, &op->waits, await_rows))
-        job_work(j, find_usage, answer_usage);
+static struct usage_op *to_usage(struct job *j)
+{
+    return LIST_ENTRY(j, struct usage_op, view.job);
+}
+
+static enum err read_usage(struct job *j, struct view_data *v)
+{
+    to_usage(j)->usage = usage_get(&v->usage);
+    to_usage(j)->cached_files = usage_get_cached_files(&v->usage);
+    return ERR_OK;
+}
+
+static void finish_usage(struct job *j)
+{
+    struct usage_op *op = to_usage(j);
+
+    pthread_mutex_lock(&j->store->stats_lock);
+    j->store->cached_files = op->cached_files;
+    pthread_mutex_unlock(&j->store->stats_lock);
+    if (op->done != NULL)
+        op->done(j->err, &op->usage, op->arg);
+    else if (op->measured != NULL)
+        op->measured(j->err, op->arg);
+    op_free(op);
+}
+
+static bool has_cached_blobs(struct store *s)
+{
+    uint64_t cached;
+
+    pthread_mutex_lock(&s->stats_lock);
+    cached = s->tally.cached;
+    pthread_mutex_unlock(&s->stats_lock);
+    return cached > 0;
+}
+
+static void start_usage(struct job *j)
+{
+    struct usage_op *op = to_usage(j);
+
+    if (store_await_rows(j, &op->waits, start_usage))
+        return;
+    /* The figures are also needed while writes fail. */
+    if (op->waits > 0)
+        j->err = ERR_OK;
+    if (j->err == ERR_OK && (op->done != NULL || has_cached_blobs(j->store)))
+        views_read(&op->view, VIEW_USAGE, read_usage, finish_usage);
+    else
+        job_later(j, finish_usage);
 }
 
 void store_get_usage(struct store *s, store_usage_fn *done, void *arg)
@@ -946,30 +935,10 @@ void store_get_usage(struct store *s, store_usage_fn *done, void *arg)
     }
     op->done = done;
     op->arg = arg;
-    if (op->job.err != ERR_OK)
-        job_later(&op->job, answer_usage);
-    else
-        await_rows(&op->job);
+    start_usage(&op->view.job);
 }
 
 /* ---- cache_stats.h ----------------------------------------------------------*/
-
-/* The tally counts the files of all collections together with the values of documents. This query
- * finds the files that only cached collections need. Owner 1 is ROW_DOCS, and 3 is ROW_CACHED. */
-#define CACHED_FILES                                                           \
-    "SELECT count(*), sum(held), sum(held - holes) FROM blobs "                \
-    "WHERE ?1 AND owner = 1 AND hash IN (SELECT child FROM blobs p "           \
-    "CROSS JOIN children ON p.hash = parent WHERE p.owner = 3) "               \
-    "AND hash NOT IN (SELECT child FROM children JOIN blobs p "                \
-    "ON p.hash = parent WHERE p.owner <> 3)"
-
-struct measure_op {
-    struct job job;
-    struct store_usage_part files;
-    unsigned waits;
-    store_done_fn *done;
-    void *arg;
-};
 
 struct cache_stats store_get_cache_stats(struct store *s)
 {
@@ -1054,81 +1023,14 @@ void store_count_request(struct store *s, bool is_hit)
     atomic_fetch_add(is_hit ? &s->hits : &s->misses, 1);
 }
 
-/* Returns a number that changes when the result of the query may have changed, or 0 if nothing is
- * cached. Small changes in size are ignored, because documents cause them all the time. */
-static uint64_t fingerprint_tally(struct store *s)
-{
-    const struct tally *t = &s->tally;
-    uint64_t sum = 0;
-
-    pthread_mutex_lock(&s->stats_lock);
-    if (t->cached > 0) {
-        const uint64_t parts[] = {t->cached, t->complete, t->contents,
-                                  t->bytes_contents >> 20};
-
-        for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-            sum = (sum ^ parts[i]) * UINT64_C(0x100000001b3);
-    }
-    pthread_mutex_unlock(&s->stats_lock);
-    return sum;
-}
-
-static enum err read_sums(sqlite3_stmt *st, void *arg)
-{
-    *(struct store_usage_part *)arg = (struct store_usage_part){
-        db_column_u64(st, 0), db_column_u64(st, 1), db_column_u64(st, 2)};
-    return ERR_OK;
-}
-
-static enum err sum_files(struct job *j)
-{
-    struct measure_op *op = LIST_ENTRY(j, struct measure_op, job);
-
-    return store_query_rows(j->store, CACHED_FILES, true, read_sums,
-                            &op->files);
-}
-
-static void finish_measure(struct job *j)
-{
-    struct measure_op *op = LIST_ENTRY(j, struct measure_op, job);
-    struct store *s = j->store;
-
-    pthread_mutex_lock(&s->stats_lock);
-    s->cached_files = op->files;
-    pthread_mutex_unlock(&s->stats_lock);
-    if (j->err != ERR_OK)
-        s->measured_tally = 0;
-    if (op->done != NULL)
-        op->done(j->err, op->arg);
-    op_free(op);
-}
-
-static void start_measure(struct job *j)
-{
-    struct measure_op *op = LIST_ENTRY(j, struct measure_op, job);
-    uint64_t tally;
-
-    if (store_await_rows(j, &op->waits, start_measure))
-        return;
-    tally = fingerprint_tally(j->store);
-    if (j->err == ERR_OK && tally != 0 && tally != j->store->measured_tally) {
-        j->store->measured_tally = tally;
-        job_work(j, sum_files, finish_measure);
-        return;
-    }
-    if (op->done != NULL)
-        op->done(j->err, op->arg);
-    op_free(op);
-}
-
 void store_measure_cache(struct store *s, store_done_fn *done, void *arg)
 {
-    struct measure_op *op = op_new(s, sizeof *op);
+    struct usage_op *op = op_new(s, sizeof *op);
 
     if (op != NULL) {
-        op->done = done;
+        op->measured = done;
         op->arg = arg;
-        start_measure(&op->job);
+        start_usage(&op->view.job);
     } else if (done != NULL) {
         done(ERR_NOMEM, arg);
     }
@@ -1136,7 +1038,7 @@ void store_measure_cache(struct store *s, store_done_fn *done, void *arg)
 
 /* ---- blobs that nobody needs -----------------------------------------------*/
 
-/*     worker: one query over all rows
+/*     scanner: one query over all rows
  *     -> store thread: the rows of the first ones, for the answer
  *     -> the others are deleted, a few at a time; each is checked again
  *     -> store thread: the files of collections that stayed are not counted
@@ -1208,13 +1110,14 @@ static enum err add_pruned(sqlite3_stmt *st, void *arg)
 static enum err find_pruned(struct job *j)
 {
     struct prune_op *op = to_prune(j);
-    enum err e = store_query_rows(j->store, UNNEEDED, !op->how.is_untagged,
-                                  add_pruned, op);
+    sqlite3 *sql;
+    enum err e = scan_open(j, &sql);
 
-    return e == ERR_OK && op->how.is_superseded
-               ? superseded_find(j->store, &op->how, &op->values,
-                                 &op->values_len)
-               : e;
+    if (e == ERR_OK)
+        e = scan_rows(sql, UNNEEDED, !op->how.is_untagged, add_pruned, op);
+    if (e == ERR_OK && op->how.is_superseded)
+        e = superseded_find(sql, &op->how, &op->values, &op->values_len);
+    return scan_close(j, sql, e);
 }
 
 static void answer_prune(struct job *j)
@@ -1401,10 +1304,11 @@ void store_prune(struct store *s, const struct store_prune *how,
         return;
     }
     op->how = *how;
+    op->job.is_cancelled = how->is_cancelled;
     op->done = done;
     op->arg = arg;
     if (op->job.err != ERR_OK)
         job_later(&op->job, answer_prune);
     else
-        job_work(&op->job, find_pruned, pruned_found);
+        job_scan(&op->job, find_pruned, pruned_found);
 }

@@ -39,8 +39,7 @@ typedef void cache_sum_fn(enum err e, struct cache_sum sum, void *arg);
 void store_sum_cached(struct store *s, struct map hashes, cache_sum_fn *done,
                       void *arg);
 
-/* [loop] Count the files of cached collections on a worker, unless the store has hardly changed
- * since the previous count. `done` may be NULL, and may run inside this call.
+/* [loop] Count the files of cached collections. `done` may be NULL, and may run inside this call.
  * ERR_IO, ERR_CLOSED, ERR_NOMEM */
 void store_measure_cache(struct store *s, void (*done)(enum err e, void *arg),
                          void *arg);

@@ -11,6 +11,7 @@
 #include "store/doc_int.h"
 #include "store/doc_refs.h"
 #include "store/store_int.h"
+#include "store/views/changes.h"
 
 /* Rows of one step: some milliseconds. */
 #define CHANGE_ROWS 500
@@ -57,8 +58,10 @@ static enum err add_row(struct db *db, const struct hash *parent,
     db_bind_hash(st, 1, parent);
     db_bind_hash(st, 2, child);
     e = db_done(db, st);
-    return e == ERR_OK && sqlite3_changes(db->sql) > 0 ? refs_add(db, child)
-                                                       : e;
+    if (e != ERR_OK || sqlite3_changes(db->sql) == 0)
+        return e;
+    changes_note_child(db, parent, child, 1);
+    return refs_add(db, child);
 }
 
 static struct children_op *to_children(struct job *j)
@@ -238,8 +241,10 @@ enum err children_drop(struct db *db, const struct hash *parent, bool *had_any)
     db_bind_hash(st, 1, parent);
     db_bind_hash(st, 2, &hashes[len - 1]);
     e = db_done(db, st);
-    for (size_t i = 0; i < len && e == ERR_OK; i++)
+    for (size_t i = 0; i < len && e == ERR_OK; i++) {
+        changes_note_child(db, parent, &hashes[i], -1);
         e = refs_remove(db, &hashes[i]);
+    }
     if (e == ERR_OK && len == CHANGE_ROWS)
         e = refs_doubt(db, parent);
     return e == ERR_OK ? ref_log_settle(db) : e;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <sqlite3.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -23,15 +24,16 @@
 
 struct doc_work;
 struct job;
+struct db_change_log;
 struct store;
 
 /* ---- statements -----------------------------------------------------------*/
 
 /* Contents of documents and files of collections are left out: there may be a million
  * of them. */
-#define DB_LISTED                                                              \
+#define DB_LISTED(index)                                                       \
     "SELECT hash, size, state, held, added_ms, holes FROM blobs "              \
-    "INDEXED BY blobs_listed WHERE hash > ?1 AND owner <> 1 "
+    "INDEXED BY " index " WHERE hash > ?1 AND owner <> 1 "
 
 /* X(NAME, text): the statement DB_NAME. All are prepared when the database is
  * opened. The tables are in schema.c. A pair (author, key) is a place, see
@@ -102,9 +104,11 @@ struct store;
     X(ROW_FIND, "SELECT hash FROM blobs WHERE hash BETWEEN ?1 AND ?2 "         \
                 "LIMIT ?3")                                                    \
     X(ROW_DELETE, "DELETE FROM blobs WHERE hash = ?1")                         \
-    X(ROW_LIST, DB_LISTED "ORDER BY hash LIMIT ?2")                            \
-    X(ROW_LIST_WHOLE, DB_LISTED "AND state > 0 ORDER BY hash LIMIT ?2")        \
-    X(ROW_LIST_PART, DB_LISTED "AND state = 0 ORDER BY hash LIMIT ?2")         \
+    X(ROW_LIST, DB_LISTED("blobs_listed") "ORDER BY hash LIMIT ?2")            \
+    X(ROW_LIST_WHOLE,                                                          \
+      DB_LISTED("blobs_listed") "AND state > 0 ORDER BY hash LIMIT ?2")        \
+    X(ROW_LIST_PART,                                                           \
+      DB_LISTED("blobs_unsettled") "AND state = 0 ORDER BY hash LIMIT ?2")     \
     X(ROW_TALLY, "SELECT owner, state > 0, count(*), sum(held), sum(holes) "   \
                  "FROM blobs GROUP BY 1, 2")                                   \
     X(ROW_UNSURE, "SELECT hash FROM blobs WHERE state = 0 AND size > 0 "       \
@@ -148,6 +152,8 @@ struct store;
                    "AND name <> ?2) FROM names WHERE hash = ?1 AND name = ?2") \
     X(NAME_BACKDATE, "UPDATE names SET added_ms = max(?2 - 1, 0) "             \
                      "WHERE name = ?1 AND added_ms >= ?2")                     \
+    X(NAME_BACKDATED, "SELECT hash FROM names WHERE name = ?1 "                \
+                      "AND added_ms = max(?2 - 1, 0)")                         \
     X(NAME_TIME, "SELECT added_ms FROM names WHERE hash = ?1 AND name = ?2")   \
     X(SEEN_SET, "REPLACE INTO meta SELECT ?1, ?2 "                             \
                 "EXCEPT SELECT name, value FROM meta WHERE name = ?1")         \
@@ -171,7 +177,8 @@ struct store;
       "EXCEPT SELECT * FROM summaries WHERE hash = ?1")                        \
     X(SUMMARY_DOUBT,                                                           \
       "UPDATE summaries SET complete = 0 WHERE EXISTS "                        \
-      "(SELECT 1 FROM children WHERE parent = hash AND child = ?1)")           \
+      "(SELECT 1 FROM children WHERE parent = hash AND child = ?1) "           \
+      "RETURNING hash")                                                        \
     X(TAG_GET, "SELECT hash, sequence FROM tags WHERE name = ?1")              \
     X(TAG_SET, "REPLACE INTO tags (name, hash, sequence) "                     \
                "VALUES (?1, ?2, ?3)")                                          \
@@ -370,6 +377,7 @@ struct tally {
     uint64_t pack_dead; /* bytes in packs that no row refers to */
     uint64_t damaged;   /* blobs that wait for a repair */
     uint64_t damage_ms; /* wall clock of the latest damage; 0: none */
+    uint64_t changes;   /* logged since the start: views/changes.h */
 };
 
 struct db {
@@ -387,7 +395,8 @@ struct db {
     uint64_t quota_saved;  /* quota_left as of the savepoint */
     bool is_refused;  /* a setting refused content; the disk is all right */
     bool sync_failed; /* a flush failed: the state of the disk is unknown */
-    struct doc_work *docs; /* what a step gathers: doc_int.h */
+    struct doc_work *docs;         /* what a step gathers: doc_int.h */
+    struct db_change_log *changes; /* borrowed; may be NULL */
 };
 
 /* How long a statement waits while another program writes into the database. */
@@ -513,6 +522,8 @@ struct job {
     job_pool_fn *pool; /* the step in a pool */
     bool writes;       /* the step on the store thread changes something */
     enum err err;      /* of the last step */
+
+    const atomic_bool *is_cancelled; /* for scan.h; may be NULL */
 
     job_fn *then;  /* job_look(): `next` of the caller */
     uint64_t seen; /* commits_done before the step */

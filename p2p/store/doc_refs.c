@@ -10,6 +10,7 @@
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/doc_int.h"
+#include "store/scan.h"
 #include "store/store_int.h"
 
 /* ---- the log of references ------------------------------------------------------
@@ -334,6 +335,48 @@ enum err refs_remove(struct db *db, const struct hash *h)
 enum err refs_count(struct db *db, const struct hash *h, int64_t *out)
 {
     return ref_log_count(db, refs_start(h), out);
+}
+
+struct logged_refs {
+    int64_t *starts, *counts;
+    size_t len;
+};
+
+static enum err add_logged_refs(sqlite3_stmt *st, void *arg)
+{
+    const struct logged_refs *r = arg;
+    struct slice bytes = place_column(st, 0);
+    struct cursor c;
+    uint64_t change;
+
+    cursor_init(&c, bytes.ptr, bytes.len);
+    while (cursor_u64le(&c, &change))
+        for (size_t i = 0; i < r->len; i++)
+            if (r->starts[i] == start_of(change))
+                r->counts[i] += change & 1 ? -1 : 1;
+    return ERR_OK;
+}
+
+enum err refs_count_in_scan(sqlite3 *sql, const struct hash *hashes, size_t len,
+                            int64_t *out)
+{
+    struct logged_refs r = {calloc(len, sizeof *r.starts), out, len};
+    struct db db = {.sql = sql};
+    enum err e = r.starts != NULL ? db_prepare(&db, DB_REF_GET) : ERR_NOMEM;
+
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        sqlite3_stmt *st = db_stmt(&db, DB_REF_GET);
+
+        r.starts[i] = refs_start(&hashes[i]);
+        sqlite3_bind_int64(st, 1, r.starts[i]);
+        out[i] = db_next(&db, st, &e) ? sqlite3_column_int64(st, 0) : 0;
+    }
+    sqlite3_finalize(db.stmt[DB_REF_GET]);
+    if (e == ERR_OK)
+        e = scan_rows(sql, "SELECT changes FROM doc_ref_log", false,
+                      add_logged_refs, &r);
+    free(r.starts);
+    return e;
 }
 
 enum err refs_find(struct db *db, const struct hash *h, bool *is_named)

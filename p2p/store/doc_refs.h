@@ -36,6 +36,13 @@ ERR_RESULT enum err refs_find(struct db *db, const struct hash *h,
 ERR_RESULT enum err refs_count(struct db *db, const struct hash *h,
                                int64_t *out);
 
+/* [scan] refs_count() for `len` hashes, within a transaction of another connection. Each call reads the
+ * whole log of references. ERR_IO, ERR_CORRUPT, ERR_NOMEM */
+struct sqlite3;
+ERR_RESULT enum err refs_count_in_scan(struct sqlite3 *sql,
+                                       const struct hash *hashes, size_t len,
+                                       int64_t *out);
+
 /* Find the owner of a blob whose row is about to be made; *owner is the one that it has
  * if nothing names it. refs_claim() changes *owner only if somebody has asked for the
  * blob itself. */

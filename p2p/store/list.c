@@ -13,6 +13,7 @@
 #include "store/pack/pack_rows.h"
 #include "store/store_int.h"
 #include "store/versions.h"
+#include "store/views/changes.h"
 
 #define PAGE_MAX 1000
 #define HELD_MAX (64u << 20) /* bytes of an encoded set of groups */
@@ -26,7 +27,6 @@ static void count_holes(struct tally *t, enum row_owner owner, uint64_t bytes)
     t->holes_cached += owner == ROW_CACHED ? bytes : 0;
 }
 
-/* row_put() and row_delete() call this for every change of a row. */
 static void count_row(struct tally *t, const struct row *row, bool add)
 {
     bool whole = row->state != ROW_PARTIAL;
@@ -45,6 +45,17 @@ static void count_row(struct tally *t, const struct row *row, bool add)
     }
     *blobs += add ? 1 : UINT64_MAX;
     *bytes += add ? row->held_bytes : -row->held_bytes;
+}
+
+/* Every change of a row ends here. `old` is NULL for an insertion, and `new` for a deletion. */
+static void count_change(struct db *db, const struct hash *h,
+                         const struct row *old, const struct row *new)
+{
+    if (old != NULL)
+        count_row(&db->tally, old, false);
+    if (new != NULL)
+        count_row(&db->tally, new, true);
+    changes_note_row(db, h, old, new);
 }
 
 static enum err read_row(sqlite3_stmt *st, struct row *out)
@@ -202,9 +213,7 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
         e = note_damage(db, h, new->state == ROW_PARTIAL);
     if (e != ERR_OK)
         return e;
-    if (old != NULL)
-        count_row(&db->tally, old, false);
-    count_row(&db->tally, new, true);
+    count_change(db, h, old, new);
     return ERR_OK;
 }
 
@@ -224,8 +233,7 @@ enum err row_set_owner(struct db *db, const struct hash *h,
     e = db_done(db, st);
     if (e != ERR_OK)
         return e;
-    count_row(&db->tally, old, false);
-    count_row(&db->tally, &new, true);
+    count_change(db, h, old, &new);
     return ERR_OK;
 }
 
@@ -243,6 +251,7 @@ enum err row_use(struct db *db, const struct hash *h, uint64_t used_ms,
 enum err row_delete(struct db *db, const struct hash *h, const struct row *old)
 {
     enum err e = is_kept(old->owner) ? version_remove_names(db, h) : ERR_OK;
+    int64_t changes = sqlite3_total_changes64(db->sql);
     sqlite3_stmt *st;
 
     if (e != ERR_OK)
@@ -250,6 +259,9 @@ enum err row_delete(struct db *db, const struct hash *h, const struct row *old)
     st = db_stmt(db, DB_ROW_DELETE);
     db_bind_hash(st, 1, h);
     e = db_done(db, st);
+    /* Triggers have also deleted the names and the summary, if there were any. */
+    if (sqlite3_total_changes64(db->sql) - changes > 1)
+        changes_note_label(db, h);
     if (e == ERR_OK && old->content != 0)
         e = delete_content(db, old);
     if (e == ERR_OK && old->state == ROW_PARTIAL)
@@ -259,7 +271,7 @@ enum err row_delete(struct db *db, const struct hash *h, const struct row *old)
     if (e == ERR_OK)
         e = automatic_unmark(db, h);
     if (e == ERR_OK)
-        count_row(&db->tally, old, false);
+        count_change(db, h, old, NULL);
     return e;
 }
 

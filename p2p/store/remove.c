@@ -23,6 +23,7 @@
 #include "store/store_int.h"
 #include "store/sweep.h"
 #include "store/versions.h"
+#include "store/views/changes.h"
 
 enum remove_kind {
     REMOVE_ASKED,
@@ -199,7 +200,7 @@ static enum err doubt_summaries(struct db *db, const struct hash *h)
     sqlite3_stmt *st = db_stmt(db, DB_SUMMARY_DOUBT);
 
     db_bind_hash(st, 1, h);
-    return db_done(db, st);
+    return changes_note_labels(db, st);
 }
 
 static enum err delete_rows(struct job *j, struct db *db)

@@ -6,6 +6,7 @@
 
 #include "store/db.h"
 #include "store/db_check.h"
+#include "store/named/named_sql.h"
 
 #define APPLICATION_ID 0x4669726e /* "Firn" */
 
@@ -344,15 +345,24 @@ static enum err update_tables(struct db *db, int from, struct errmsg *em)
     return e;
 }
 
-/* Without this index, each request for a blob sorts all its names. No result depends on it, and
- * SQLite maintains it under older releases too, so it is not part of a layout. After a failure, as
- * on a full disk, the next start tries again. */
-static void index_names(struct db *db)
+/* No result depends on these indexes, and SQLite maintains them under older releases too, so they are
+ * not part of a layout. After a failure, as on a full disk, the next start tries again. */
+static void add_optional_indexes(struct db *db)
 {
-    (void)sqlite3_exec(db->sql,
-                       "CREATE INDEX IF NOT EXISTS names_by_age "
-                       "ON names (hash, added_ms DESC, name)",
-                       NULL, NULL, NULL);
+    static const char *const indexes[] = {
+        /* Otherwise each request for a blob sorts all its names. */
+        "CREATE INDEX IF NOT EXISTS names_by_age "
+        "ON names (hash, added_ms DESC, name)",
+        /* Otherwise each item in a list of collections reads all tags. */
+        "CREATE INDEX IF NOT EXISTS tags_of_sequences "
+        "ON tags (hash, sequence) WHERE sequence",
+        /* Otherwise each search for a delta base reads the notes of all cached files. */
+        "CREATE INDEX IF NOT EXISTS meta_seen_by_hash "
+        "ON meta (substr(value, 1, 32)) WHERE " NAMED_IS_SEEN,
+    };
+
+    for (size_t i = 0; i < sizeof indexes / sizeof *indexes; i++)
+        (void)sqlite3_exec(db->sql, indexes[i], NULL, NULL, NULL);
 }
 
 /* cache_spill: up to 64 MiB a transaction writes each page once, at its end. With the
@@ -387,6 +397,6 @@ enum err schema_prepare(struct db *db, struct errmsg *em)
     if (e == ERR_OK)
         e = db_log_settle(db, em);
     if (e == ERR_OK)
-        index_names(db);
+        add_optional_indexes(db);
     return e;
 }

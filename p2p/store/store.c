@@ -22,6 +22,7 @@
 #include "store/sparse/zero_cache.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
+#include "store/views/views.h"
 
 /* Opening and closing a store, its table of open handles, its statistics and its
  * health.
@@ -46,6 +47,7 @@
 
 /* Threads that wait for the disk. */
 #define BACKGROUND 2
+#define SCANNERS 2
 
 #define PROBE_MS 1000
 
@@ -693,6 +695,10 @@ static enum err start_all(struct store *s, const struct store_config *cfg)
     if (e == ERR_OK)
         e = workers_new(s->loop, BACKGROUND, &s->background);
     if (e == ERR_OK)
+        e = workers_new(s->loop, SCANNERS, &s->scanners);
+    if (e == ERR_OK)
+        e = views_new(s);
+    if (e == ERR_OK)
         e = fade_new(s);
     if (e == ERR_OK)
         e = cache_new(s);
@@ -711,6 +717,8 @@ static void free_store(struct store *s)
 {
     workers_free(s->flushers);
     workers_free(s->background);
+    workers_free(s->scanners);
+    views_free(s);
     timer_free(s->retry);
     timer_free(s->probe_timer);
     fade_free(s);

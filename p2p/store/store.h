@@ -281,9 +281,8 @@ typedef void store_list_fn(enum err e, const struct store_item *items,
 void store_list(struct store *s, const struct store_query *q,
                 store_list_fn *done, void *arg); /* [loop] */
 
-/* The same in an order that people choose, and by a part of the name. It reads the
- * whole table beside the store thread, so it may take some 100 ms with 10^5
- * blobs, and nothing waits for it. */
+/* The same in an order that people choose, and by a part of the name. The cost is that of the page,
+ * except for a search and for the first request in each order, which read every row. */
 enum store_sort { STORE_BY_HASH, STORE_BY_NAME, STORE_BY_SIZE, STORE_BY_ADDED };
 
 #define STORE_CURSOR_SIZE 2200
@@ -309,6 +308,8 @@ struct store_search {
     enum store_state state;
     size_t limit;       /* 1..1000 */
     const char *cursor; /* of the page before; NULL: from the start; copied */
+    /* Ends a search with ERR_CANCELLED. Borrowed until `done`; may be NULL. */
+    const atomic_bool *is_cancelled;
 };
 
 /* `cursor` is NULL when there is no more. ERR_INVALID: the cursor is none of this
@@ -425,7 +426,8 @@ void store_set_children(struct store *s, const struct hash *parent,
                         const struct hash *hashes, size_t len,
                         store_children_fn *done, void *arg);
 
-/* [loop] What the blobs are here for: reads all rows beside the store thread. */
+/* [loop] What the blobs are here for. Only the first call reads every row. This also does the
+ * work of store_measure_cache(). */
 struct store_usage_part {
     uint64_t blobs, bytes; /* held */
     uint64_t allocated;    /* bytes, without holes */
@@ -451,6 +453,8 @@ struct store_prune {
     /* Also delete the values of superseded entries (named/superseded.h), except in these documents. */
     bool is_superseded;
     struct node_id system_docs[STORE_SYSTEM_DOCS];
+    /* Ends the search for such blobs with ERR_CANCELLED. Borrowed until `done`; may be NULL. */
+    const atomic_bool *is_cancelled;
 };
 struct store_pruned {
     uint64_t blobs, bytes;

@@ -6,6 +6,8 @@
  *                   copying into partial blobs, removing files
  *     background    other flushes, saving, unmapping, directory listings
  *     workers       hashing, 32 MiB at a time; writes of large adds
+ *     scanners      long queries (scan.h)
+ *     view thread   sorted lists and sums (views/)
  *     scrub         reads with idle I/O priority
  *     any           store_add_write(), and all of blob.h */
 #pragma once
@@ -33,6 +35,7 @@ struct fade;
 struct reclaim;
 struct recovery;
 struct scrub;
+struct store_views;
 struct sweep;
 struct timer;
 
@@ -41,6 +44,8 @@ struct store {
     struct workers *workers;    /* borrowed: hashing */
     struct workers *flushers;   /* ours: disk work that a request waits for */
     struct workers *background; /* ours: disk work in the background */
+    struct workers *scanners;   /* ours: long queries */
+    struct store_views *views;
     struct files files;
     struct room room;
     uint64_t max_blob_bytes;
@@ -86,10 +91,9 @@ struct store {
                          first */
     size_t idle_len; /* a packed blob counts once for each group */
     size_t max_idle;
-    struct list stale;       /* struct blob whose row could not be written */
-    size_t rows_behind;      /* handles whose row is being brought up to date */
-    struct timer *retry;     /* of the stale ones */
-    uint64_t measured_tally; /* fingerprint for `cached_files`; 0: none */
+    struct list stale;   /* struct blob whose row could not be written */
+    size_t rows_behind;  /* handles whose row is being brought up to date */
+    struct timer *retry; /* of the stale ones */
     struct op_spares spares;
     struct blob *empty;        /* the blob without bytes */
     struct sweep *sweep;       /* checks files and rows after the start */
@@ -128,11 +132,6 @@ struct store {
 void store_step_copy(struct store *s, enum store_access access,
                      store_step_fn *step, store_done_fn *done, void *request,
                      size_t size);
-
-/* Run a long query with a connection of its own; `flag` is its parameter. On a worker. */
-ERR_RESULT enum err
-store_query_rows(struct store *s, const char *query, bool flag,
-                 enum err (*on_row)(sqlite3_stmt *st, void *arg), void *arg);
 
 /* The row of a blob follows its handle by up to two writes: the one that was running when the blob
  * became complete, and the next. Returns true if `again` runs after such a write, and false if

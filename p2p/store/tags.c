@@ -10,6 +10,7 @@
 #include "store/named/inventory.h"
 #include "store/store_int.h"
 #include "store/versions.h"
+#include "store/views/changes.h"
 
 #define PAGE_MAX 1000
 
@@ -129,6 +130,9 @@ static enum err put_tag(struct db *db, const struct store_tag *tag)
 
     if (found != ERR_OK && found != ERR_NOT_FOUND)
         return found;
+    if (found == ERR_OK)
+        changes_note_label(db, &old.hash);
+    changes_note_label(db, &tag->hash);
     st = db_stmt(db, DB_TAG_SET);
     db_bind_text(st, 1, tag->name);
     db_bind_hash(st, 2, &tag->hash);
@@ -205,6 +209,7 @@ enum err tag_row_delete(struct db *db, const char *name, struct store_tag *out,
     if (e != ERR_OK)
         return e;
     db->tally.tags--;
+    changes_note_label(db, &out->hash);
     return release_blob(db, &out->hash, is_cached);
 }
 

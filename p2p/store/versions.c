@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "store/list.h"
 #include "store/store_int.h"
+#include "store/views/changes.h"
 
 #define SEEN_NAME_SIZE (STORE_NAME_MAX + 2 + NODE_ID_HEX_SIZE)
 #define KEY_SIZE (sizeof "tagged:" + SEEN_NAME_SIZE)
@@ -135,6 +136,8 @@ static enum err put_seen(struct db *db, void *arg)
     e = db_done(db, st);
     if (e != ERR_OK || sqlite3_changes(db->sql) == 0)
         return e;
+    if (r->name[0] == '/') /* from store_note_request() */
+        changes_note_label(db, &r->seen.hash);
     /* Each write checks its neighbours, and deletes the rows of deleted blobs. A recent row
      * stays, because its download may not have begun. */
     put_day(now_ms - DAY_MS, yesterday);
@@ -352,6 +355,7 @@ enum err version_delete_name(struct db *db, const struct hash *h,
     sqlite3_bind_blob(st, 2, name, (int)strlen(name), SQLITE_STATIC);
     e = db_done(db, st);
     sqlite3_finalize(st);
+    changes_note_label(db, h);
     return e;
 }
 

@@ -192,7 +192,7 @@ static void on_reasons(enum err e, const struct store_reason *at, size_t len,
 }
 
 void holds_list(struct holds *h, const struct hash *hash, bool with_versions,
-                holds_list_fn *done, void *arg)
+                const atomic_bool *is_cancelled, holds_list_fn *done, void *arg)
 {
     struct hold_listing *l = malloc(sizeof *l);
 
@@ -205,7 +205,7 @@ void holds_list(struct holds *h, const struct hash *hash, bool with_versions,
                                .with_versions = with_versions,
                                .done = done,
                                .arg = arg};
-    store_find_reasons(h->cfg.node->store, hash, on_reasons, l);
+    store_find_reasons(h->cfg.node->store, hash, is_cancelled, on_reasons, l);
 }
 
 /* ---- the module -----------------------------------------------------------*/

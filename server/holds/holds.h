@@ -96,8 +96,10 @@ struct hold_item {
 
 /* List the stored and computed holds on a blob, and `with_versions` those on its versions,
  * in an order in which they can be released. `at` is borrowed for the call, which may occur inside holds_list().
- * ERR_NOT_FOUND: the node has nothing of the blob. Other errors are those of the store. */
+ * ERR_NOT_FOUND: the node has nothing of the blob. Other errors are those of the store.
+ * `is_cancelled` is passed to store_find_reasons(). */
 typedef void holds_list_fn(enum err e, const struct hold_item *at, size_t len,
                            void *arg);
 void holds_list(struct holds *h, const struct hash *hash, bool with_versions,
-                holds_list_fn *done, void *arg);
+                const atomic_bool *is_cancelled, holds_list_fn *done,
+                void *arg);

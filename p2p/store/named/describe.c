@@ -5,6 +5,7 @@
 
 #include "store/named/named.h"
 #include "store/named/named_sql.h"
+#include "store/scan.h"
 #include "store/store_int.h"
 
 /* The table children has no index by child. Up to this many look-ups by parent and child are
@@ -143,21 +144,29 @@ static uint64_t count_parents(sqlite3 *sql)
     return count;
 }
 
-static enum err find_parents(struct describe_op *op, sqlite3 *sql,
-                             size_t *which)
+static bool needs_parent(const struct store_file *file)
 {
-    size_t len = 0;
+    return file->is_found && !file->is_listed;
+}
 
-    for (size_t i = 0; i < op->len; i++)
-        if (op->files[i].is_found && !op->files[i].is_listed)
+static enum err find_parents(struct job *j)
+{
+    struct describe_op *op = LIST_ENTRY(j, struct describe_op, job);
+    size_t *which = calloc(op->len, sizeof *which), len = 0;
+    sqlite3 *sql = NULL;
+    enum err e = which != NULL ? scan_open(j, &sql) : ERR_NOMEM;
+
+    for (size_t i = 0; e == ERR_OK && i < op->len; i++)
+        if (needs_parent(&op->files[i]))
             which[len++] = i;
-    if (len == 0)
-        return ERR_OK;
-    return run_for(op, sql,
-                   count_parents(sql) * len <= LOOK_UPS_MAX
-                       ? parents_by_look_up_sql
-                       : parents_by_scan_sql,
-                   which, len, read_parent);
+    if (len > 0)
+        e = run_for(op, sql,
+                    count_parents(sql) * len <= LOOK_UPS_MAX
+                        ? parents_by_look_up_sql
+                        : parents_by_scan_sql,
+                    which, len, read_parent);
+    free(which);
+    return scan_close(j, sql, e);
 }
 
 /* On a worker. */
@@ -173,8 +182,6 @@ static enum err describe_files(struct job *j)
         which[i] = i;
     if (e == ERR_OK)
         e = run_for(op, sql, rows_sql, which, op->len, read_file);
-    if (e == ERR_OK)
-        e = find_parents(op, sql, which);
     sqlite3_close(sql);
     free(which);
     return e;
@@ -207,6 +214,19 @@ static void answer_describe(struct job *j)
     op_free(op);
 }
 
+static void on_rows_read(struct job *j)
+{
+    struct describe_op *op = LIST_ENTRY(j, struct describe_op, job);
+
+    for (size_t i = 0; j->err == ERR_OK && i < op->len; i++) {
+        if (needs_parent(&op->files[i])) {
+            job_scan(j, find_parents, answer_describe);
+            return;
+        }
+    }
+    answer_describe(j);
+}
+
 void store_describe_files(struct store *s, struct store_file *files, size_t len,
                           store_done_fn *done, void *arg)
 {
@@ -223,5 +243,5 @@ void store_describe_files(struct store *s, struct store_file *files, size_t len,
     if (op->job.err != ERR_OK || len == 0)
         job_later(&op->job, answer_describe);
     else
-        job_work(&op->job, describe_files, answer_describe);
+        job_work(&op->job, describe_files, on_rows_read);
 }

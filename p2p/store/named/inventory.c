@@ -10,12 +10,15 @@
 #include "store/doc.h"
 #include "store/doc_refs.h"
 #include "store/named/named_sql.h"
+#include "store/scan.h"
 #include "store/store_int.h"
 #include "store/versions.h"
+#include "store/views/changes.h"
 
 #define PAGE_BLOBS "256"
 #define PAGE_VALUES "1000"
-#define FOUND_BLOBS "100" /* of store_find_reasons() */
+#define FOUND_BLOBS 100 /* of store_find_reasons() */
+#define FOUND_VALUES "100"
 
 /* clang-format off */
 #define IS_NOTED(hash)                                                         \
@@ -32,25 +35,31 @@
     "coalesce((SELECT value FROM meta WHERE name = 'tagged:' || t.name), "     \
     "(SELECT added_ms FROM blobs WHERE hash = t.hash), 0)"
 
-#define BLOB_COLUMNS                                                           \
-    "SELECT b.hash, b.owner, " NAMED_IS_SEQUENCE ", " NAMED_NAME ", "          \
+#define BLOB_COLUMNS(content)                                                  \
+    "SELECT b.hash, b.owner, " NAMED_IS_SEQUENCE ", " NAMED_NAME ", " content  \
+    ", b.state > 0, EXISTS (SELECT 1 FROM names WHERE hash = b.hash) "
+
+/* These four columns read every file of a collection. */
+#define CONTENT_COLUMNS                                                        \
     "b.held - b.holes + (SELECT ifnull(sum(k.held - k.holes), 0)" FILES "), "  \
     "(SELECT count(*)" FILES "), "                                             \
     "b.state = 0 OR EXISTS (SELECT 1" FILES "AND ifnull(k.state, 0) = 0), "    \
     IS_NOTED("b.hash") " OR EXISTS (SELECT 1" FILES "AND k.state = 0 AND "     \
-    IS_NOTED("k.hash") "), b.state > 0, "                                      \
-    "EXISTS (SELECT 1 FROM names WHERE hash = b.hash) "
+    IS_NOTED("k.hash") ")"
 
 static const char blobs_sql[] =
-    BLOB_COLUMNS "FROM blobs b INDEXED BY blobs_listed" NAMED_JOIN
+    BLOB_COLUMNS(CONTENT_COLUMNS)
+    "FROM blobs b INDEXED BY blobs_listed" NAMED_JOIN
     "WHERE b.hash > ?1 AND b.owner <> 1 AND b.owner IN (0, 4) "
     "ORDER BY b.hash LIMIT " PAGE_BLOBS;
 
-static const char ancestors_sql[] =
-    "WITH RECURSIVE up(hash) AS (SELECT hash FROM blobs WHERE hash = ?1 "
-    "UNION SELECT parent FROM up CROSS JOIN children ON +child = up.hash "
-    "LIMIT " FOUND_BLOBS ") "
-    BLOB_COLUMNS "FROM up CROSS JOIN blobs b ON b.hash = up.hash" NAMED_JOIN;
+static const char blob_sql[] =
+    BLOB_COLUMNS("0, 0, 0, 0") "FROM blobs b" NAMED_JOIN "WHERE b.hash = ?1";
+
+/* The table children has no index by child, so this is one look-up in each collection. */
+static const char parents_sql[] =
+    NAMED_WITH_PARENTS "SELECT parent FROM parents p CROSS JOIN children "
+    "ON parent = p.hash AND child = ?1";
 
 /* The names of downloads have negative times. ?2 limits the names; -1 means all. */
 static const char labels_sql[] =
@@ -72,13 +81,11 @@ static const char documents_sql[] =
     VALUE_COLUMNS "1, 0, e.doc, e.author, e.key, max(e.timestamp) < (SELECT "
     "max(timestamp) FROM doc_entries WHERE doc = e.doc AND key = e.key) "
     "FROM doc_entries e CROSS JOIN docs d USING (doc) "
-    "WHERE e.hash = ?1 AND e.size > 0 GROUP BY e.doc, e.key LIMIT " FOUND_BLOBS;
+    "WHERE e.hash = ?1 AND e.size > 0 GROUP BY e.doc, e.key LIMIT " FOUND_VALUES;
 
-static const char containers_sql[] =
-    "SELECT hash FROM blobs WHERE hash = ?1 "
-    "UNION SELECT parent FROM children WHERE child = ?1 "
-    "UNION SELECT d.id FROM doc_entries e CROSS JOIN docs d USING (doc) "
-    "WHERE e.hash = ?1 AND e.size > 0 ORDER BY 1";
+static const char document_ids_sql[] =
+    "SELECT DISTINCT d.id FROM doc_entries e CROSS JOIN docs d USING (doc) "
+    "WHERE e.hash = ?1 AND e.size > 0";
 
 /* A blob that came from peers counts only when it is flushed. */
 static const char standing_sql[] =
@@ -95,7 +102,7 @@ static const char standing_sql[] =
 
 struct reasons_op {
     struct job job;
-    enum err (*query)(struct reasons_op *op); /* on a worker */
+    enum err (*query)(struct reasons_op *op); /* as a scan */
     sqlite3 *sql;
     sqlite3_stmt *labels;
     struct store_reason *at;
@@ -212,16 +219,20 @@ static enum err read_blob(struct reasons_op *op, sqlite3_stmt *st)
                : e;
 }
 
-static enum err list_blobs(struct reasons_op *op, const char *text)
+/* Run the query for each hash. ERR_NOT_FOUND: it has no row for the first one. */
+static enum err list_blobs(struct reasons_op *op, const char *text,
+                           const struct hash *hashes, size_t len)
 {
     sqlite3_stmt *st = NULL;
     enum err e = prepare(op, labels_sql, &op->labels);
 
     if (e == ERR_OK)
         e = prepare(op, text, &st);
-    if (e == ERR_OK) {
-        db_bind_hash(st, 1, &op->hash);
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        db_bind_hash(st, 1, &hashes[i]);
         e = read_rows(op, st, read_blob);
+        if (e == ERR_NOT_FOUND && i > 0)
+            e = ERR_OK;
     }
     sqlite3_finalize(st);
     return e;
@@ -291,7 +302,8 @@ static enum err read_page(struct reasons_op *op)
     enum err e = ERR_NOT_FOUND;
 
     op->hash = at->after;
-    if (!at->is_at_values && (e = list_blobs(op, blobs_sql)) == ERR_NOT_FOUND) {
+    if (!at->is_at_values &&
+        (e = list_blobs(op, blobs_sql, &op->hash, 1)) == ERR_NOT_FOUND) {
         at->is_at_values = true;
         buf_init(&at->place, NODE_ID_LEN + DOC_KEY_MAX);
     }
@@ -301,16 +313,16 @@ static enum err read_page(struct reasons_op *op)
     return at->is_complete ? ERR_OK : e;
 }
 
-static enum err find_reasons(struct reasons_op *op)
+/* Run a query whose parameter is `h`. It may have no rows. */
+static enum err query_hash(struct reasons_op *op, const char *text,
+                           const struct hash *h, reason_row_fn *on_row)
 {
     sqlite3_stmt *st = NULL;
-    enum err e = list_blobs(op, ancestors_sql);
+    enum err e = prepare(op, text, &st);
 
-    if (e == ERR_OK)
-        e = prepare(op, documents_sql, &st);
     if (e == ERR_OK) {
-        db_bind_hash(st, 1, &op->hash);
-        e = read_rows(op, st, read_value);
+        db_bind_hash(st, 1, h);
+        e = read_rows(op, st, on_row);
     }
     sqlite3_finalize(st);
     return e == ERR_NOT_FOUND ? ERR_OK : e;
@@ -324,17 +336,89 @@ static enum err read_container(struct reasons_op *op, sqlite3_stmt *st)
     return e == ERR_OK ? buf_add(op->containers, &id, sizeof id) : e;
 }
 
+/* Append the parents of a blob to op->containers, and subtract them from its `references`. The rest are
+ * entries of documents. Neither table has an index by hash, so a count of 0 saves a scan. */
+static enum err find_parents(struct reasons_op *op, const struct hash *h,
+                             int64_t *references)
+{
+    size_t begin = op->containers->len;
+    enum err e = *references > 0
+                     ? query_hash(op, parents_sql, h, read_container)
+                     : ERR_OK;
+
+    *references -= (int64_t)((op->containers->len - begin) / HASH_SIZE);
+    return e;
+}
+
+/* A blob and the collections that contain it, breadth first. */
+struct ancestry {
+    struct hash at[FOUND_BLOBS];
+    int64_t references[FOUND_BLOBS];
+    size_t len;
+};
+
+static void add_ancestor(struct ancestry *a, const struct hash *h)
+{
+    for (size_t i = 0; i < a->len; i++)
+        if (hash_equal(&a->at[i], h))
+            return;
+    if (a->len < FOUND_BLOBS)
+        a->at[a->len++] = *h;
+}
+
+static enum err find_ancestors(struct reasons_op *op, struct ancestry *a)
+{
+    struct buf parents;
+    size_t counted = 0;
+    enum err e = ERR_OK;
+
+    buf_init(&parents, SIZE_MAX);
+    op->containers = &parents;
+    for (size_t i = 0; e == ERR_OK && i < a->len && a->len < FOUND_BLOBS; i++) {
+        if (i == counted) {
+            counted = a->len;
+            e = refs_count_in_scan(op->sql, &a->at[i], counted - i,
+                                   &a->references[i]);
+        }
+        parents.len = 0;
+        if (e == ERR_OK)
+            e = find_parents(op, &a->at[i], &a->references[i]);
+        for (size_t at = 0; at < parents.len; at += HASH_SIZE)
+            add_ancestor(a, (const struct hash *)(parents.ptr + at));
+    }
+    op->containers = NULL;
+    buf_clear(&parents);
+    return e;
+}
+
+static enum err find_reasons(struct reasons_op *op)
+{
+    struct ancestry a = {.at = {op->hash}, .len = 1};
+    enum err e = find_ancestors(op, &a);
+
+    if (e == ERR_OK)
+        e = list_blobs(op, blob_sql, a.at, a.len);
+    if (e == ERR_OK && a.references[0] != 0)
+        e = query_hash(op, documents_sql, &op->hash, read_value);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
 static enum err find_containers(struct reasons_op *op)
 {
-    sqlite3_stmt *st = NULL;
-    enum err e = prepare(op, containers_sql, &st);
+    struct buf *out = op->containers;
+    int64_t references = 0;
+    enum err e = refs_count_in_scan(op->sql, &op->hash, 1, &references);
 
-    if (e == ERR_OK) {
-        db_bind_hash(st, 1, &op->hash);
-        e = read_rows(op, st, read_container);
-    }
-    sqlite3_finalize(st);
-    return e == ERR_NOT_FOUND ? ERR_OK : e;
+    if (e == ERR_OK)
+        e = find_parents(op, &op->hash, &references);
+    if (e == ERR_OK && references != 0)
+        e = query_hash(op, document_ids_sql, &op->hash, read_container);
+    if (e == ERR_OK)
+        e = query_hash(op, "SELECT hash FROM blobs WHERE hash = ?1", &op->hash,
+                       read_container);
+    if (out->len > 0)
+        qsort(out->ptr, out->len / HASH_SIZE, HASH_SIZE, hash_order);
+    return e;
 }
 
 /* ---- the reasons of another node ------------------------------------------*/
@@ -396,13 +480,16 @@ static enum err check_reasons(struct reasons_op *op)
 static enum err run_query(struct job *j)
 {
     struct reasons_op *op = LIST_ENTRY(j, struct reasons_op, job);
-    enum err e = db_open_reader(j->store->db_file, &op->sql);
+    enum err e = scan_open(j, &op->sql);
 
+    /* The counts of references must match the rows that later statements see. */
+    if (e == ERR_OK &&
+        sqlite3_exec(op->sql, "BEGIN", NULL, NULL, NULL) != SQLITE_OK)
+        e = ERR_IO;
     if (e == ERR_OK)
         e = op->query(op);
     sqlite3_finalize(op->labels);
-    sqlite3_close(op->sql);
-    return e;
+    return scan_close(j, op->sql, e);
 }
 
 static void report(const struct reasons_op *op, enum err e)
@@ -433,10 +520,11 @@ static void start_query(struct store *s, const struct reasons_op *request)
         return;
     }
     memcpy((char *)op + skip, (const char *)request + skip, sizeof *op - skip);
+    op->job.is_cancelled = request->job.is_cancelled;
     if (op->job.err != ERR_OK)
         job_later(&op->job, end_query);
     else
-        job_work(&op->job, run_query, end_query);
+        job_scan(&op->job, run_query, end_query);
 }
 
 void store_read_inventory(struct store *s, struct store_inventory *at,
@@ -454,11 +542,14 @@ void store_inventory_clear(struct store_inventory *at)
 }
 
 void store_find_reasons(struct store *s, const struct hash *h,
-                        store_reasons_fn *done, void *arg)
+                        const atomic_bool *is_cancelled, store_reasons_fn *done,
+                        void *arg)
 {
-    start_query(
-        s, &(struct reasons_op){
-               .query = find_reasons, .hash = *h, .found = done, .arg = arg});
+    start_query(s, &(struct reasons_op){.job.is_cancelled = is_cancelled,
+                                        .query = find_reasons,
+                                        .hash = *h,
+                                        .found = done,
+                                        .arg = arg});
 }
 
 void store_find_containers(struct store *s, const struct hash *h,
@@ -520,6 +611,7 @@ static enum err take_name(struct db *db, const struct store_reason *r)
     db_bind_hash(st, 1, &r->hash);
     sqlite3_bind_blob(st, 2, r->name, len, SQLITE_STATIC);
     sqlite3_bind_int64(st, 3, ms);
+    changes_note_label(db, &r->hash);
     return db_done(db, st);
 }
 

@@ -1,7 +1,7 @@
 /* The reasons for which the store keeps blobs: listing them, and taking over those of another node.
  *
  * Thread: the loop. Callbacks run there, once, and inside the call only if memory runs out. Queries
- * run on a worker with a connection of its own. The errors are ERR_IO, ERR_NOMEM and ERR_CLOSED. */
+ * run as scans (store/scan.h). The errors are ERR_IO, ERR_NOMEM and ERR_CLOSED. */
 #pragma once
 
 #include <stdbool.h>
@@ -63,9 +63,11 @@ void store_read_inventory(struct store *s, struct store_inventory *at,
 void store_inventory_clear(struct store_inventory *at);
 
 /* List the reasons of a blob, and those of the collections that contain it. The list is empty if the
- * store lacks the blob. */
+ * store lacks the blob. The sizes, the children and the damage of blobs are not reported.
+ * `is_cancelled` may be NULL; it is borrowed until `done`, and ends the search with ERR_CANCELLED. */
 void store_find_reasons(struct store *s, const struct hash *h,
-                        store_reasons_fn *done, void *arg);
+                        const atomic_bool *is_cancelled, store_reasons_fn *done,
+                        void *arg);
 
 /* Append to `out`, as a sorted array of struct hash: the blob itself, the collections that list it, and
  * the ids of the documents that have it as a value. `out` is borrowed until `done`. */

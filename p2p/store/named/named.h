@@ -4,7 +4,7 @@
  * collection and saves it here. Summaries are derived data: a missing one is computed again.
  *
  * Thread: the loop. Callbacks run there, once, and inside the call only if memory runs out. Queries
- * run on a worker with a connection of its own. */
+ * do not run on the store thread. */
 #pragma once
 
 #include <stdbool.h>

@@ -17,6 +17,10 @@
     "WHERE name >= 'seen:/' || lower(hex(b.hash)) || ':' "                     \
     "AND name < 'seen:/' || lower(hex(b.hash)) || ';')"
 
+/* Is this row of the table meta the latest version that was seen under a file name? This is the
+ * condition of the index meta_seen_by_hash, so its text must not change. */
+#define NAMED_IS_SEEN "substr(name, 1, 5) = 'seen:' AND instr(name, '/') = 0"
+
 #define NAMED_REQUESTED_NAME                                                   \
     "iif(b.owner = 3, nullif(" NAMED_REQUEST ", ''), NULL)"
 
@@ -34,13 +38,27 @@
     "EXISTS (SELECT 1 FROM tags WHERE hash = b.hash) OR " NAMED_HAS_CHILDREN   \
     " OR " NAMED_REQUEST " IS NOT NULL))"
 
-/* A summary does not change when a file is damaged later. The table children is scanned at most once
- * for each statement, and only if a partial blob exists. */
+/* The summary of a collection without rows in the table children is never final, because the deletion
+ * of one of its files goes unnoticed. */
+#define NAMED_HAS_FINAL_SUMMARY                                                \
+    "(ifnull(f.complete, 0) AND " NAMED_HAS_CHILDREN ")"
+
+/* Does the collection `f` contain one of `hashes`, which is a table of one column? The query iterates
+ * over the smaller of the two sets. */
+/* clang-format off */
+#define NAMED_CONTAINS(hashes)                                                 \
+    "iif(f.files < (SELECT count(*) FROM " hashes "), "                        \
+    "EXISTS (SELECT 1 FROM children WHERE parent = f.hash "                    \
+    "AND +child IN " hashes "), "                                              \
+    "EXISTS (SELECT 1 FROM children WHERE parent = f.hash "                    \
+    "AND child IN " hashes "))"
+
+/* A summary does not change when a file is damaged later. */
 #define NAMED_IS_COMPLETE                                                      \
-    "(b.state > 0 AND (f.hash IS NULL OR (f.complete AND NOT ("                \
-    "EXISTS (SELECT 1 FROM blobs WHERE state = 0) AND f.hash IN "              \
-    "(SELECT parent FROM children WHERE +child IN "                            \
-    "(SELECT hash FROM blobs WHERE state = 0))))))"
+    "(CASE WHEN b.state > 0 AND (f.hash IS NULL OR (f.complete AND NOT "       \
+    NAMED_CONTAINS("(SELECT hash FROM blobs WHERE state = 0)") ")) "           \
+    "THEN 1 ELSE 0 END)"
+/* clang-format on */
 
 /* The table `parents`, with one index look-up for each collection. Its last row is NULL. */
 #define NAMED_WITH_PARENTS                                                     \

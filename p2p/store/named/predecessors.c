@@ -14,7 +14,7 @@
 #define NAMESAKES                                                              \
     "own(name) AS (SELECT ?2 UNION SELECT name FROM names WHERE hash = ?1 "    \
     "UNION SELECT CAST(substr(name, 6) AS BLOB) FROM meta "                    \
-    "WHERE name > 'seen:' AND name < 'seen;' AND substr(value, 1, 32) = ?1), " \
+    "WHERE " NAMED_IS_SEEN " AND substr(value, 1, 32) = ?1), "                 \
     "namesakes(hash) AS (SELECT hash FROM names WHERE name IN own "            \
     "UNION SELECT hash FROM tags WHERE name = ?3) "
 
@@ -112,8 +112,11 @@ static enum err query_collections(struct job *j)
     sqlite3 *sql = NULL;
     enum err e = db_open_reader(j->store->db_file, &sql);
 
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        /* The versions of a folder share most files, whose rows exceed the default cache. */
+        (void)sqlite3_exec(sql, "PRAGMA cache_size = -16384", NULL, NULL, NULL);
         e = query_older(to_older(j), sql, OLDER_COLLECTIONS);
+    }
     sqlite3_close(sql);
     return e;
 }

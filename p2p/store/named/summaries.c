@@ -5,27 +5,25 @@
 #include "base/array.h"
 #include "store/named/named.h"
 #include "store/named/named_sql.h"
+#include "store/scan.h"
 #include "store/store_int.h"
+#include "store/views/views.h"
 
 /* ---- finding ---------------------------------------------------------------*/
 
 /* A collection that was fetched without `keep` has no rows in the table children. Only its tag or
- * its transfer identifies it, and the deletion of one of its files goes unnoticed. */
+ * its transfer identifies it. */
 #define UNSUMMARIZED                                                           \
-    NAMED_WITH_PARENTS                                                         \
-    "SELECT b.hash FROM (SELECT hash FROM parents "                            \
-    "UNION SELECT hash FROM summaries "                                        \
-    "UNION SELECT hash FROM tags WHERE sequence "                              \
-    "UNION SELECT hash FROM blobs INDEXED BY blobs_listed WHERE owner <> 1 "   \
-    "AND EXISTS (SELECT 1 FROM transfers WHERE sequence AND keep = '') "       \
-    "AND lower(hex(hash)) IN "                                                 \
-    "(SELECT hash FROM transfers WHERE sequence AND keep = '')) s "            \
+    "SELECT b.hash FROM (SELECT hash FROM unsummarized "                       \
+    "UNION SELECT b.hash FROM transfers t CROSS JOIN blobs b "                 \
+    "ON b.hash = parse_hash(t.hash) "                                          \
+    "WHERE t.sequence AND t.keep = '' AND b.owner <> 1) s "                    \
     "CROSS JOIN blobs b ON b.hash = s.hash" NAMED_JOIN                         \
     "WHERE b.state > 0 AND (f.hash IS NULL OR "                                \
-    "(?1 AND NOT (f.complete AND " NAMED_HAS_CHILDREN ")))"
+    "(?1 AND NOT " NAMED_HAS_FINAL_SUMMARY "))"
 
 struct unsummarized_op {
-    struct job job;
+    struct view_job view;
     bool with_incomplete;
     unsigned waits;
     struct hash *hashes;
@@ -42,17 +40,19 @@ static enum err add_hash(sqlite3_stmt *st, void *arg)
     return e == ERR_OK ? db_column_hash(st, 0, &op->hashes[op->len++]) : e;
 }
 
-static enum err query_unsummarized(struct job *j)
+static enum err query_unsummarized(struct job *j, struct view_data *v)
 {
-    struct unsummarized_op *op = LIST_ENTRY(j, struct unsummarized_op, job);
+    struct unsummarized_op *op =
+        LIST_ENTRY(j, struct unsummarized_op, view.job);
 
-    return store_query_rows(j->store, UNSUMMARIZED, op->with_incomplete,
-                            add_hash, op);
+    return scan_rows(v->db.sql, UNSUMMARIZED, op->with_incomplete, add_hash,
+                     op);
 }
 
 static void answer_unsummarized(struct job *j)
 {
-    struct unsummarized_op *op = LIST_ENTRY(j, struct unsummarized_op, job);
+    struct unsummarized_op *op =
+        LIST_ENTRY(j, struct unsummarized_op, view.job);
 
     op->done(j->err, op->hashes, j->err == ERR_OK ? op->len : 0, op->arg);
     free(op->hashes);
@@ -61,10 +61,12 @@ static void answer_unsummarized(struct job *j)
 
 static void start_unsummarized(struct job *j)
 {
-    struct unsummarized_op *op = LIST_ENTRY(j, struct unsummarized_op, job);
+    struct unsummarized_op *op =
+        LIST_ENTRY(j, struct unsummarized_op, view.job);
 
     if (!store_await_rows(j, &op->waits, start_unsummarized))
-        job_work(j, query_unsummarized, answer_unsummarized);
+        views_read(&op->view, VIEW_UNSUMMARIZED, query_unsummarized,
+                   answer_unsummarized);
 }
 
 void store_find_unsummarized(struct store *s, bool with_incomplete,
@@ -79,10 +81,10 @@ void store_find_unsummarized(struct store *s, bool with_incomplete,
     op->with_incomplete = with_incomplete;
     op->done = done;
     op->arg = arg;
-    if (op->job.err != ERR_OK)
-        job_later(&op->job, answer_unsummarized);
+    if (op->view.job.err != ERR_OK)
+        job_later(&op->view.job, answer_unsummarized);
     else
-        start_unsummarized(&op->job);
+        start_unsummarized(&op->view.job);
 }
 
 /* ---- computing -------------------------------------------------------------*/
@@ -152,6 +154,7 @@ static enum err save_summary(struct db *db, const struct store_summary *f)
     db_bind_u64(st, 7, f->held_bytes);
     db_bind_u64(st, 8, f->allocated_bytes);
     db_bind_hash(st, 9, &f->last);
+    changes_note_label(db, &f->hash);
     return db_done(db, st);
 }
 

@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "store/doc_int.h"
 #include "store/doc_refs.h"
+#include "store/scan.h"
 #include "store/store_int.h"
 
 /* Owner 1 is ROW_DOCS. */
@@ -75,11 +76,11 @@ static enum err add_key(sqlite3_stmt *st, void *arg)
                                 sqlite3_column_int64(st, 4), &entry);
 }
 
-enum err superseded_find(struct store *s, const struct store_prune *how,
+enum err superseded_find(sqlite3 *sql, const struct store_prune *how,
                          struct superseded_value **out, size_t *len)
 {
     struct superseded_search search = {.how = how};
-    enum err e = store_query_rows(s, SUPERSEDED, false, add_key, &search);
+    enum err e = scan_rows(sql, SUPERSEDED, false, add_key, &search);
 
     *out = search.values;
     *len = search.len;

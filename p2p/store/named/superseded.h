@@ -35,10 +35,12 @@ ERR_RESULT enum err superseded_add_entry(struct superseded_value *v,
                                          int64_t doc,
                                          const struct doc_entry *e);
 
-/* [worker] List the blobs of documents that superseded entries name, except for the entries of
+struct sqlite3;
+
+/* [scan] List the blobs of documents that superseded entries name, except for the entries of
  * `how->system_docs`. Other entries may name them too. The caller clears each `keys`, and frees
  * `*out`, also after an error. */
-ERR_RESULT enum err superseded_find(struct store *s,
+ERR_RESULT enum err superseded_find(struct sqlite3 *sql,
                                     const struct store_prune *how,
                                     struct superseded_value **out, size_t *len);
 

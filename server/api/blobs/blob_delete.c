@@ -125,7 +125,7 @@ static void on_deleted(enum err e, void *arg)
     if (e == ERR_CONFLICT && job_is_open(&del->job) &&
         !copies_find_replica(d->copies, &del->hash, del->image) &&
         d->holds != NULL)
-        holds_list(d->holds, &del->hash, false, choose_obstacle, del);
+        holds_list(d->holds, &del->hash, false, NULL, choose_obstacle, del);
     else
         job_finish(&del->job, e);
 }

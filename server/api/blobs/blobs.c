@@ -212,6 +212,7 @@ static void search_run(void *arg)
 
     list->search.text = list->text;
     list->search.cursor = list->cursor[0] != '\0' ? list->cursor : NULL;
+    list->search.is_cancelled = job_watch_reader(&list->job);
     store_find(list->job.node->store, &list->search, list_found, list);
 }
 

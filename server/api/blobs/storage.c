@@ -58,21 +58,11 @@ static void usage_found(enum err e, const struct store_usage *u, void *arg)
     holds_measure_cache(s->job.daemon->holds, finish_storage, s);
 }
 
-static void on_measured(enum err e, void *arg)
-{
-    struct storage_job *s = arg;
-
-    if (e == ERR_OK)
-        store_get_usage(s->job.node->store, usage_found, s);
-    else
-        job_finish(&s->job, e);
-}
-
 static void storage_run(void *arg)
 {
     struct storage_job *s = arg;
 
-    store_measure_cache(s->job.node->store, on_measured, s);
+    store_get_usage(s->job.node->store, usage_found, s);
 }
 
 /* A failed fold is logged. On a full disk, it must not hide what the prune has deleted. */
@@ -120,6 +110,8 @@ static void start_prune(enum err e, void *arg)
             doc_get_info(doc, &info);
         prune->how.system_docs[i] = info.id;
     }
+    if (prune->how.is_dry_run)
+        prune->how.is_cancelled = job_watch_reader(&prune->job);
     store_prune(prune->job.node->store, &prune->how, pruned, prune);
 }
 

@@ -231,6 +231,7 @@ static void files_run(void *arg)
                                         f->hashes_len > 0 ? f->hashes : NULL,
                                     .len = f->hashes_len};
 
+    f->search.is_cancelled = job_watch_reader(&f->job);
     if (f->search.cursor != NULL)
         on_summarized(f);
     else
@@ -415,7 +416,7 @@ static bool read_search(struct call *c, struct files_job *f)
     q->cursor = f->cursor[0] != '\0' ? f->cursor : NULL;
     q->sort = keys[sort];
     q->is_descending = order == 1;
-    /* The totals read every row, which a page in the order of hashes otherwise does not. */
+    /* The totals of a search read every row, which a page in the order of hashes otherwise does not. */
     if (q->sort != STORE_BY_HASH || q->cursor == NULL)
         q->totals = &f->totals;
     return true;

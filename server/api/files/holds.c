@@ -62,7 +62,8 @@ static void run_list(void *arg)
     struct holds_job *j = arg;
 
     if (j->job.daemon->holds != NULL)
-        holds_list(j->job.daemon->holds, &j->hash, true, on_listed, j);
+        holds_list(j->job.daemon->holds, &j->hash, true,
+                   job_watch_reader(&j->job), on_listed, j);
     else
         job_finish(&j->job, ERR_CLOSED);
 }

@@ -163,6 +163,7 @@ static void shares_run(void *arg)
 {
     struct shares_job *s = arg;
 
+    (void)job_watch_reader(&s->job);
     buf_init(&s->containers, SIZE_MAX);
     if (s->has_content && s->job.node->access.tickets_len > 0)
         store_find_containers(s->job.node->store, &s->content, &s->containers,

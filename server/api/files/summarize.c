@@ -21,6 +21,7 @@
 
 struct summarizer {
     struct http_job *job;
+    struct store *store;
     struct summarize_scope scope;
     job_fn *done;
     struct hash *pending;
@@ -174,8 +175,8 @@ static void on_read(enum err e, void *arg)
     struct summarizer *s = arg;
 
     if (s->files != NULL && job_is_open(s->job))
-        store_look_up(s->job->node->store, s->files,
-                      s->batch[s->batch_len].files, s->held, on_files, s);
+        store_look_up(s->store, s->files, s->batch[s->batch_len].files, s->held,
+                      on_files, s);
     else
         end_collection(s);
 }
@@ -186,7 +187,7 @@ static void on_metadata(enum err e, struct blob *b, void *arg)
 
     s->metadata = b;
     if (job_is_open(s->job))
-        store_work(s->job->node->store, read_collection, on_read, s);
+        store_work(s->store, read_collection, on_read, s);
     else
         end_collection(s);
 }
@@ -201,8 +202,7 @@ static void on_sequence(enum err e, struct blob *b, void *arg)
         !blob_is_complete(b))
         end_collection(s);
     else
-        store_get(s->job->node->store, (const struct hash *)blob_data(b),
-                  on_metadata, s);
+        store_get(s->store, (const struct hash *)blob_data(b), on_metadata, s);
 }
 
 static void on_saved(enum err e, void *arg)
@@ -217,16 +217,14 @@ static void on_saved(enum err e, void *arg)
 
 static void summarize_next(struct summarizer *s)
 {
-    struct store *store = s->job->node->store;
-    bool is_open = job_is_open(s->job);
-
-    if (is_open && s->next < s->len && s->batch_len < BATCH) {
+    if (job_is_open(s->job) && s->next < s->len && s->batch_len < BATCH) {
         const struct hash *h = &s->pending[s->next++];
 
         s->batch[s->batch_len] = (struct store_summary){.hash = *h, .last = *h};
-        store_get(store, h, on_sequence, s);
-    } else if (is_open && s->batch_len > 0) {
-        store_save_summaries(store, s->batch, s->batch_len, on_saved, s);
+        store_get(s->store, h, on_sequence, s);
+    } else if (s->batch_len > 0) {
+        /* An abandoned request also saves its results, so that a repetition makes progress. */
+        store_save_summaries(s->store, s->batch, s->batch_len, on_saved, s);
     } else {
         s->done(s->job);
         free(s->pending);
@@ -265,6 +263,7 @@ void summarize_collections(struct http_job *job,
         return;
     }
     s->job = job;
+    s->store = job->node->store;
     s->scope = *scope;
     s->done = done;
     store_find_unsummarized(job->node->store, scope->with_incomplete,
