@@ -9,6 +9,7 @@
 #define SIZE 20000
 #define ADDS 6
 #define ADDS_MAX 70
+#define CUTS 6 /* each one keeps unflushed data by chance */
 
 static struct answer answers[ADDS_MAX];
 
@@ -95,24 +96,28 @@ TEST(add_queue, waiting_adds_share_a_pack_that_survives_a_power_cut)
 {
     struct fixture f;
     struct batch b;
-    char cut[500];
+    char cuts[CUTS][500];
 
-    power_watch(false);
+    power_watch(true);
     open_store(&f);
     batch_make(&b, ADDS, SIZE, 1);
     queue_adds(&f, &b, ADDS);
     finish_adds(&f, &b);
-    snprintf(cut, sizeof cut, "%s/cut", test_dir());
-    power_cut(f.dir, cut);
+    for (int n = 0; n < CUTS; n++) {
+        snprintf(cuts[n], sizeof cuts[n], "%s/cut%d", test_dir(), n);
+        power_cut(f.dir, cuts[n]);
+    }
     CHECK_EQ_U64(find_packs(f.dir).len, 1);
     CHECK_EQ_U64(store_used(f.store), ADDS * SIZE);
     fixture_close(&f);
     power_rest();
 
-    fixture_open_at(&f, cut);
-    for (size_t i = 0; i < ADDS; i++)
-        check_stored(&f, &b, i);
-    fixture_close(&f);
+    for (int n = 0; n < CUTS; n++) {
+        fixture_open_at(&f, cuts[n]);
+        for (size_t i = 0; i < ADDS; i++)
+            check_stored(&f, &b, i);
+        fixture_close(&f);
+    }
     batch_clear(&b);
 }
 
