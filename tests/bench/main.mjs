@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
+import { measureAging } from './aging.mjs';
 import { compareArchives } from './archives.mjs';
 import { compareBackground } from './background.mjs';
 import { compareBoots, compareBusyBoots } from './boot.mjs';
@@ -94,6 +95,7 @@ const PARTS = {
   images: placeImages,
   sites: compareSites,
   signed: compareSignedLists,
+  aging: measureAging,
   catalogue: measureCatalogue,
   configs: compareConfigChanges,
   get: compareGets,
@@ -104,7 +106,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(background|boot|catalogue|commit|configs|cores|docs-writes|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|job|iroh-relay|large-disk|links|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(aging|background|boot|catalogue|commit|configs|cores|docs-writes|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|job|iroh-relay|large-disk|links|nbd)/.test(name));
 
 const PROGRAMS = ['Firn', 'baseline', 'rsync', 'rsync-4k'];
 
@@ -124,6 +126,7 @@ function options() {
       steps: { type: 'string' },
       priority: { type: 'boolean', default: false },
       figures: { type: 'string' },
+      aged: { type: 'string' },
       only: { type: 'string', default: USUAL.join() },
       path: { type: 'string', default: '' },
       images: { type: 'string', default: fileURLToPath(new URL('../../build/images', import.meta.url)) },
@@ -141,6 +144,7 @@ function options() {
     steps: values.steps?.split(','),
     priority: values.priority,
     figures: values.figures,
+    aged: values.aged && resolve(values.aged),
     only: values.only.split(','),
     path: values.path,
     images: resolve(values.images),
