@@ -566,6 +566,7 @@ static enum err own_hash(struct transfer *t)
 /* The states of the sources in an earlier attempt are reset. */
 static void begin_attempt(struct transfer *t)
 {
+    assert(list_is_linked(&t->active_node));
     t->state = TRANSFER_RUNNING;
     t->transfers->stats.transfers_retried += t->attempts > 0;
     t->attempts++;
@@ -622,13 +623,13 @@ static void fetch_or_wait(struct transfer *t)
         transfer_end(t, TRANSFER_FAILED, ERR_NOT_FOUND, &em);
         return;
     }
-    if (t->has_place) {
+    if (list_is_linked(&t->active_node)) {
         transfer_run(t);
         return;
     }
     transfer_save(t);
     transfers_enqueue(t);
-    if (t->state == TRANSFER_QUEUED && !t->has_place)
+    if (t->state == TRANSFER_QUEUED && !list_is_linked(&t->active_node))
         transfer_call_ready(t);
 }
 

@@ -263,9 +263,18 @@ ERR_RESULT enum err transfer_cancel(struct transfers *ts, uint64_t id);
 ERR_RESULT enum err transfer_get(struct transfers *ts, uint64_t id,
                                  struct transfer_info *out);
 
-/* Newest first, at most `max`, older than `before` (0: from the newest).
- * Returns how many. */
+/* A zeroed filter matches every transfer. */
+struct transfer_filter {
+    bool has_state;
+    enum transfer_state state;
+    char peer[NODE_ID_HEX_SIZE]; /* the first hex digits of a source's id */
+};
+
+/* Describe at most `max` transfers that match `filter` (NULL: all) and are older than `before`
+ * (0: from the newest), newest first. Returns their number. A call that continues at the last id
+ * of the previous one does not visit the newer transfers again. */
 size_t transfer_list(struct transfers *ts, uint64_t before,
+                     const struct transfer_filter *filter,
                      struct transfer_info *out, size_t max);
 
 /* The listener runs on every change of state and, while bytes move, at least

@@ -70,6 +70,7 @@ struct transfers {
 
     /* The table, see transfers.c. */
     struct list transfers; /* oldest first */
+    struct list active;    /* those that have a place */
     struct map by_id;
     struct map owners; /* hash -> the transfer that fetches it */
     struct transfer_queue queue;
@@ -104,6 +105,7 @@ struct tag_put {
 struct transfer {
     struct list node;        /* in transfers.transfers, by age */
     struct queue_entry turn; /* while it waits for a place */
+    struct list active_node; /* in transfers.active, while it has one */
     struct list follow_node; /* in `followers` of the owner */
     struct list followers;
     struct transfers *transfers;
@@ -141,7 +143,6 @@ struct transfer {
     struct transfer_importer *importer; /* borrowed; NULL: none */
 
     enum transfer_state state;
-    bool has_place;          /* counted as active */
     bool is_fresh;           /* the store was asked since it last stopped */
     bool has_row;            /* in the store, or on its way there */
     struct row_put *row_put; /* the first row, on its way */

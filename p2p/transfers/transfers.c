@@ -52,6 +52,16 @@ int64_t queue_new_rank(struct transfer_queue *q)
     return q->last_rank;
 }
 
+static struct queue_entry *first_below(const struct transfer_queue *q,
+                                       size_t priority)
+{
+    for (size_t i = priority; i-- > 0;) {
+        if (!list_is_empty(&q->lines[i]))
+            return queue_entry_of(q->lines[i].next);
+    }
+    return NULL;
+}
+
 void queue_add(struct transfer_queue *q, struct queue_entry *e)
 {
     struct list *line = &q->lines[e->priority];
@@ -64,7 +74,9 @@ void queue_add(struct transfer_queue *q, struct queue_entry *e)
     q->len++;
     if (e->rank > q->last_rank)
         q->last_rank = e->rank;
-    q->is_counted = false;
+    /* Most entries join at the end, which changes no other position. */
+    e->position = q->len;
+    q->is_counted &= at == line && first_below(q, e->priority) == NULL;
 }
 
 void queue_remove(struct transfer_queue *q, struct queue_entry *e)
@@ -74,16 +86,6 @@ void queue_remove(struct transfer_queue *q, struct queue_entry *e)
     list_remove(&e->node);
     q->len--;
     q->is_counted = false;
-}
-
-static struct queue_entry *first_below(const struct transfer_queue *q,
-                                       size_t priority)
-{
-    for (size_t i = priority; i-- > 0;) {
-        if (!list_is_empty(&q->lines[i]))
-            return queue_entry_of(q->lines[i].next);
-    }
-    return NULL;
 }
 
 struct queue_entry *queue_first(const struct transfer_queue *q)
@@ -249,8 +251,8 @@ static void on_tick(struct timer *timer, void *arg)
     cpu_meter_sample(&ts->cpu);
     if (pulls_have_waiting_read(ts))
         transfers_yield_to_read(ts);
-    LIST_FOREACH (it, tmp, &ts->transfers) {
-        struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+    LIST_FOREACH (it, tmp, &ts->active) {
+        struct transfer *t = LIST_ENTRY(it, struct transfer, active_node);
         uint64_t before = t->shown;
 
         if (t->state != TRANSFER_RUNNING)
@@ -294,11 +296,10 @@ static bool may_pass_queue(const struct transfer *t)
 
     if (t->import != NULL || !pulls_include(ts, &t->hash))
         return false;
-    LIST_FOREACH (it, tmp, &ts->transfers) {
-        const struct transfer *other = LIST_ENTRY(it, struct transfer, node);
+    LIST_FOREACH (it, tmp, &ts->active) {
+        const struct transfer *other =
+            LIST_ENTRY(it, struct transfer, active_node);
 
-        if (!other->has_place)
-            continue;
         if (hash_equal(&other->hash, &t->hash))
             return false;
         urgent += other->turn.priority >= PRIORITY_HIGH &&
@@ -332,7 +333,7 @@ static void run_transfer(struct transfer *t)
 
     queue_remove(&ts->queue, &t->turn);
     ts->active_len++;
-    t->has_place = true;
+    list_push_back(&ts->active, &t->active_node);
     if (!timer_is_active(ts->tick))
         timer_start_repeat(ts->tick, PROGRESS_TICK_MS);
     transfer_run(t);
@@ -445,9 +446,9 @@ void transfers_release_place(struct transfer *t)
     struct transfers *ts = t->transfers;
 
     queue_remove(&ts->queue, &t->turn);
-    if (t->has_place)
+    if (list_is_linked(&t->active_node))
         ts->active_len--;
-    t->has_place = false;
+    list_remove(&t->active_node);
     ts->ended_len += t->state >= TRANSFER_COMPLETED;
     if (ts->active_len == 0)
         timer_stop(ts->tick);
@@ -731,16 +732,35 @@ enum err transfer_get(struct transfers *ts, uint64_t id,
     return ERR_OK;
 }
 
+static bool matches_filter(const struct transfer *t,
+                           const struct transfer_filter *f)
+{
+    char hex[NODE_ID_HEX_SIZE];
+
+    if (f->has_state && t->state != f->state)
+        return false;
+    for (size_t i = 0; f->peer[0] != '\0' && i < t->sources.len; i++) {
+        node_id_hex(&t->sources.at[i]->info.peer, hex);
+        if (strncmp(hex, f->peer, strlen(f->peer)) == 0)
+            return true;
+    }
+    return f->peer[0] == '\0';
+}
+
 size_t transfer_list(struct transfers *ts, uint64_t before,
+                     const struct transfer_filter *filter,
                      struct transfer_info *out, size_t max)
 {
+    /* The transfer of a client's cursor may have left the history. */
+    const struct transfer *last = find_transfer(ts, before);
     size_t n = 0;
 
-    for (struct list *it = ts->transfers.prev; it != &ts->transfers && n < max;
-         it = it->prev) {
+    for (struct list *it = last != NULL ? last->node.prev : ts->transfers.prev;
+         it != &ts->transfers && n < max; it = it->prev) {
         struct transfer *t = LIST_ENTRY(it, struct transfer, node);
 
-        if (before == 0 || t->id < before)
+        if ((before == 0 || t->id < before) &&
+            (filter == NULL || matches_filter(t, filter)))
             transfer_describe(t, &out[n++]);
     }
     return n;
@@ -779,6 +799,7 @@ static enum err init_table(struct transfers *ts)
     enum err e;
 
     list_init(&ts->transfers);
+    list_init(&ts->active);
     queue_init(&ts->queue);
     map_init(&ts->by_id, sizeof(uint64_t), SIZE_MAX);
     map_init(&ts->owners, HASH_SIZE, SIZE_MAX);

@@ -141,7 +141,7 @@ static const struct transfer_info *await_import(void)
     static struct transfer_info t;
 
     for (;;) {
-        REQUIRE(transfer_list(real.node->transfers, 0, &t, 1) == 1);
+        REQUIRE(transfer_list(real.node->transfers, 0, NULL, &t, 1) == 1);
         if (t.state >= TRANSFER_COMPLETED && !has_files())
             return &t;
         if (t.state == TRANSFER_QUEUED && t.next_attempt_ms != 0)

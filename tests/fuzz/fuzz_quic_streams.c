@@ -572,7 +572,8 @@ static void close_conn(struct conn *c, void *arg)
 static void end_input(void)
 {
     static struct transfer_info newest[STEPS_MAX];
-    size_t len = transfer_list(real.node->transfers, 0, newest, STEPS_MAX);
+    size_t len =
+        transfer_list(real.node->transfers, 0, NULL, newest, STEPS_MAX);
 
     for (size_t i = 0; i < len; i++)
         (void)!transfer_cancel(real.node->transfers, newest[i].id);

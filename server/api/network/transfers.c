@@ -35,7 +35,6 @@
 #include "transfers/transfer_import.h"
 #include "transfers/transfers.h"
 
-#define LIST_STEP 16  /* transfers looked at in one go */
 #define RANGES_MAX 64 /* that come first */
 
 /* A transfer with memory of its own, no larger than its sources need. */
@@ -77,9 +76,7 @@ struct transfer_list_job {
     struct http_job job;
     uint64_t before; /* older than this id; 0: from the newest */
     size_t limit;
-    bool has_state;
-    enum transfer_state state;
-    char peer[NODE_ID_HEX_SIZE]; /* first digits of a source; "": any */
+    struct transfer_filter filter;
     /* ---- */
     struct transfer_copy **items;
     size_t len;
@@ -375,33 +372,19 @@ static void transfer_release(void *arg)
 
 /* ---- on the loop: lists and statistics ----------------------------------*/
 
-static bool is_wanted(const struct transfer_list_job *list,
-                      const struct transfer_info *info)
+/* `info` is a buffer. A description is large, so the page keeps compact copies. */
+static enum err fill_page(struct transfer_list_job *list,
+                          struct transfer_info *info)
 {
-    char hex[NODE_ID_HEX_SIZE];
+    struct transfers *ts = list->job.node->transfers;
 
-    if (list->has_state && info->state != list->state)
-        return false;
-    for (size_t i = 0; i < info->sources_len && list->peer[0] != '\0'; i++) {
-        node_id_hex(&info->sources[i].peer, hex);
-        if (strncmp(hex, list->peer, strlen(list->peer)) == 0)
-            return true;
-    }
-    return list->peer[0] == '\0';
-}
-
-/* Add the wanted ones of a step; `more` when the page is full and another
- * follows. */
-static enum err take_step(struct transfer_list_job *list,
-                          const struct transfer_info *infos, size_t len)
-{
-    for (size_t i = 0; i < len && !list->more; i++) {
-        if (!is_wanted(list, &infos[i]))
-            continue;
+    for (uint64_t before = list->before;
+         transfer_list(ts, before, &list->filter, info, 1) > 0;
+         before = info->id) {
         list->more = list->len == list->limit;
         if (list->more)
             break;
-        list->items[list->len] = copy_new(&infos[i]);
+        list->items[list->len] = copy_new(info);
         if (list->items[list->len] == NULL)
             return ERR_NOMEM;
         list->len++;
@@ -412,21 +395,13 @@ static enum err take_step(struct transfer_list_job *list,
 static void list_run(void *arg)
 {
     struct transfer_list_job *list = arg;
-    struct transfer_info *step = calloc(LIST_STEP, sizeof *step);
-    uint64_t before = list->before;
-    enum err e = ERR_OK;
-    size_t len = LIST_STEP;
+    struct transfer_info *info = malloc(sizeof *info);
+    enum err e = ERR_NOMEM;
 
     list->items = calloc(list->limit, sizeof *list->items);
-    if (step == NULL || list->items == NULL)
-        e = ERR_NOMEM;
-    while (e == ERR_OK && len == LIST_STEP && !list->more) {
-        len = transfer_list(list->job.node->transfers, before, step, LIST_STEP);
-        e = take_step(list, step, len);
-        if (len > 0)
-            before = step[len - 1].id;
-    }
-    free(step);
+    if (info != NULL && list->items != NULL)
+        e = fill_page(list, info);
+    free(info);
     job_finish(&list->job, e);
 }
 
@@ -929,8 +904,8 @@ static bool read_state(struct call *c, struct transfer_list_job *list)
         return true;
     for (int s = TRANSFER_QUEUED; s <= TRANSFER_CANCELLED; s++) {
         if (strcmp(text, transfer_state_name((enum transfer_state)s)) == 0) {
-            list->has_state = true;
-            list->state = (enum transfer_state)s;
+            list->filter.has_state = true;
+            list->filter.state = (enum transfer_state)s;
             return true;
         }
     }
@@ -955,13 +930,13 @@ static bool read_source(struct call *c, struct transfer_list_job *list)
 
     if (text == NULL)
         return true;
-    if (len < 8 || len >= sizeof list->peer ||
+    if (len < 8 || len >= sizeof list->filter.peer ||
         strspn(text, "0123456789abcdef") != len)
         return refuse_param(
             c, "peer",
             "the value must be the name of a peer, or 8 to 64 hex "
             "digits of its id");
-    memcpy(list->peer, text, len + 1);
+    memcpy(list->filter.peer, text, len + 1);
     return true;
 }
 

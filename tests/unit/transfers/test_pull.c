@@ -201,7 +201,7 @@ TEST(pull, readers_at_several_places_are_all_served)
         check_byte(&r[i], bytes, at[i]);
     }
     CHECK(!blob_is_complete(pull_blob(r[0].pull)));
-    CHECK_EQ_U64(transfer_list(node.transfers, 0, infos, 2), 1);
+    CHECK_EQ_U64(transfer_list(node.transfers, 0, NULL, infos, 2), 1);
     CHECK_EQ_U64(infos[0].priority, PRIORITY_HIGH);
     for (size_t i = 0; i < 4; i++)
         pull_close(r[i].pull);
@@ -220,7 +220,7 @@ TEST(pull, the_transfer_goes_on_when_nobody_reads)
     CHECK_OK(reader_wait(&r, 0));
     reader_begin(&r, SIZE - 1);
     pull_close(r.pull);
-    CHECK_EQ_U64(transfer_list(node.transfers, 0, info, 1), 1);
+    CHECK_EQ_U64(transfer_list(node.transfers, 0, NULL, info, 1), 1);
     RUN_UNTIL(world.loop, node_has_ended(&node, info->id, info));
     CHECK_EQ_U64(info->state, TRANSFER_COMPLETED);
     CHECK(!r.is_told);
@@ -279,14 +279,14 @@ TEST(pull, a_cancelled_transfer_ends_the_wait_and_a_paused_one_is_left_alone)
     slow_down();
     reader_open(&r, 10000);
     reader_begin(&r, SIZE - 1);
-    CHECK_EQ_U64(transfer_list(node.transfers, 0, info, 1), 1);
+    CHECK_EQ_U64(transfer_list(node.transfers, 0, NULL, info, 1), 1);
     CHECK_OK(transfer_cancel(node.transfers, info->id));
     RUN_UNTIL(world.loop, r.is_told);
     CHECK_ERR(r.e, ERR_CANCELLED);
     pull_close(r.pull);
 
     reader_open(&r, 10000);
-    CHECK_EQ_U64(transfer_list(node.transfers, 0, info, 1), 1);
+    CHECK_EQ_U64(transfer_list(node.transfers, 0, NULL, info, 1), 1);
     CHECK_OK(transfer_patch(node.transfers, info->id, &pause));
     pull_close(r.pull);
     reader_open(&r, 10000);
@@ -339,7 +339,8 @@ static struct transfer *start_slow(uint64_t seed, enum priority priority)
     transfers_set_peers(node.transfers, &(struct transfers_peers){0});
     CHECK_OK(transfer_start(node.transfers, &rq, NULL, NULL, &id));
     t = map_get(&node.transfers->by_id, &id);
-    RUN_UNTIL(world.loop, t->has_place || list_is_linked(&t->turn.node));
+    RUN_UNTIL(world.loop,
+              list_is_linked(&t->active_node) || list_is_linked(&t->turn.node));
     return t;
 }
 
@@ -372,12 +373,14 @@ TEST(pull, a_reader_waits_only_for_transfers_of_high_priority)
     second = start_slow(5, PRIORITY_HIGH);
     begin_read(&r[0], first, GROUP);
     begin_read(&r[1], second, GROUP);
-    CHECK(rollout->has_place && first->has_place);
-    CHECK(!unread->has_place && !second->has_place);
+    CHECK(list_is_linked(&rollout->active_node) &&
+          list_is_linked(&first->active_node));
+    CHECK(!list_is_linked(&unread->active_node) &&
+          !list_is_linked(&second->active_node));
 
     CHECK_OK(transfer_cancel(node.transfers, first->id));
-    RUN_UNTIL(world.loop, second->has_place);
-    CHECK(!unread->has_place);
+    RUN_UNTIL(world.loop, list_is_linked(&second->active_node));
+    CHECK(!list_is_linked(&unread->active_node));
     pull_close(r[0].pull);
     pull_close(r[1].pull);
     close_both();

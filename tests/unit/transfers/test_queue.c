@@ -62,6 +62,20 @@ TEST(queue, more_urgent_ones_go_first_and_equals_in_order_of_arrival)
     check_order("4203516");
 }
 
+TEST(queue, only_an_arrival_before_others_needs_a_new_count)
+{
+    arrive("hnnl");
+    CHECK(q.is_counted);
+    CHECK_EQ_U64(queue_position(&q, &e[3]), 4);
+    queue_remove(&q, &e[3]);
+    queue_remove(&q, &e[1]);
+    CHECK_EQ_U64(queue_position(&q, &e[2]), 2);
+    queue_add(&q, &e[1]);
+    CHECK_EQ_U64(queue_position(&q, &e[2]), 3);
+    arrive("ln");
+    CHECK_EQ_U64(queue_position(&q, &e[0]), 2);
+}
+
 TEST(queue, who_comes_back_stands_where_it_stood)
 {
     arrive("nnnn");

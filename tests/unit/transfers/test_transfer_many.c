@@ -176,6 +176,8 @@ TEST(transfers, one_place_runs_them_in_order_and_history_is_bounded)
     enum { N = 12 };
     struct node *from = &a;
     struct transfer_info *infos = calloc(N, sizeof *infos);
+    struct transfer_filter filter = {.has_state = true,
+                                     .state = TRANSFER_QUEUED};
     struct blobs_stats st;
     uint64_t id[N];
 
@@ -191,11 +193,20 @@ TEST(transfers, one_place_runs_them_in_order_and_history_is_bounded)
         CHECK(st.transfers_running <= 1);
     } while (st.transfers_completed < N);
     loop_run_once(world.loop, 0);
-    CHECK_EQ_U64(transfer_list(b.transfers, 0, infos, N), 5);
+    CHECK_EQ_U64(transfer_list(b.transfers, 0, NULL, infos, N), 5);
     CHECK_EQ_U64(infos[0].id, id[N - 1]);
     CHECK_EQ_U64(infos[4].id, id[N - 5]);
-    CHECK_EQ_U64(transfer_list(b.transfers, id[N - 3], infos, N), 2);
+    CHECK_EQ_U64(transfer_list(b.transfers, id[N - 3], NULL, infos, N), 2);
     CHECK_EQ_U64(infos[0].id, id[N - 4]);
+    CHECK_EQ_U64(transfer_list(b.transfers, id[0], NULL, infos, N), 0);
+    CHECK_EQ_U64(transfer_list(b.transfers, id[N - 1] + 1, NULL, infos, N), 5);
+    CHECK_EQ_U64(transfer_list(b.transfers, 0, &filter, infos, N), 0);
+    filter.state = TRANSFER_COMPLETED;
+    node_id_hex(&infos[0].sources[0].peer, filter.peer);
+    filter.peer[8] = '\0';
+    CHECK_EQ_U64(transfer_list(b.transfers, id[N - 2], &filter, infos, N), 3);
+    filter.peer[7] ^= 1;
+    CHECK_EQ_U64(transfer_list(b.transfers, 0, &filter, infos, N), 0);
     CHECK_ERR(transfer_get(b.transfers, id[0], infos), ERR_NOT_FOUND);
     free(infos);
     close_two();
