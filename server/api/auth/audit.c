@@ -165,6 +165,8 @@ void call_audit(struct call *c)
 /* One request scans at most this many lines of the audit log, so that it does not delay other
  * requests for long. */
 #define SCAN_MAX 20000
+/* Every line of a refused call contains this. */
+#define CLIENT_ERROR "\"status\":4"
 
 struct audit_list {
     uint64_t since;
@@ -218,6 +220,23 @@ static bool matches_filter(const struct audit_list *list, const json_t *line)
            (!list->has_refused || is_refused == list->refused);
 }
 
+/* Parsing is most of a search's cost, so first look for the longest word of a wanted value in the
+ * text of the line. The log never escapes letters and digits. */
+static bool may_contain(struct slice text, const char *want)
+{
+    const char *word = "";
+    size_t longest = 0, len = 0;
+
+    for (const char *p = want; p != NULL && *p != '\0'; p++) {
+        len = isalnum((unsigned char)*p) ? len + 1 : 0;
+        if (len > longest) {
+            longest = len;
+            word = p + 1 - len;
+        }
+    }
+    return memmem(text.ptr, text.len, word, longest) != NULL;
+}
+
 static bool scan_line(uint64_t id, struct slice text, void *arg)
 {
     struct audit_list *list = arg;
@@ -232,6 +251,11 @@ static bool scan_line(uint64_t id, struct slice text, void *arg)
     }
     list->scanned++;
     list->last = id;
+    if (!may_contain(text, list->name) || !may_contain(text, list->address) ||
+        !may_contain(text, list->action) || !may_contain(text, list->target) ||
+        (list->refused && memmem(text.ptr, text.len, CLIENT_ERROR,
+                                 strlen(CLIENT_ERROR)) == NULL))
+        return true;
     line = json_loadb((const char *)text.ptr, text.len, 0, NULL);
     if (line != NULL && matches_filter(list, line))
         list->items = json_push(list->items, json_incref(line));
