@@ -86,6 +86,7 @@ struct catalogue_record {
     /* IMAGE: the result of the last review (copies.c), which maintains the catalogue's lists. */
     struct copies_count count;
     struct list shortage, anticipated;
+    bool is_fetched;   /* IMAGE: that review found a node that must fetch it */
     bool is_inherited; /* COPY: the replica is from a former cluster */
     /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
     /* CHANNEL, in `verified`: `image.hash` is the latest earlier content that was served. */

@@ -119,6 +119,7 @@ static void reconcile_image(struct copies *k, struct catalogue_record *r)
      * node has left and rejoined the cluster. */
     bool is_unconfirmed = !is_known && own_find_report(k, im) != NULL;
 
+    r->is_fetched = a.fetching > 0;
     record_survey(k, r, &a.count);
     if (!is_known) {
         if (!is_chosen && !is_unconfirmed)

@@ -145,6 +145,10 @@ size_t copies_list_queried(struct copies *k, const struct image *im,
 void copies_count(struct copies *k, const struct image *im,
                   struct copies_count *out);
 
+/* Did the last review find that this entry of the catalogue has its replicas, that no node must fetch
+ * it, and that it has no conflict? This is much cheaper than copies_count(). */
+bool copies_is_settled(const struct image *im);
+
 /* Describe a shortage of replicas, as in "debian:12 has 2 of 3 replicas". `count->is_short`
  * must be set. If the policy cannot be met, the text also gives the cause. Thread: any. */
 #define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 400)

@@ -210,25 +210,32 @@ const char *survey_default_spread(struct survey *s,
                                     old);
 }
 
-struct assignment survey_image(struct survey *s, const struct image *im)
+bool survey_holders(struct survey *s, const struct image *im)
 {
     const struct catalogue_record *r = NULL;
-    struct placement_policy policy;
-    bool follows_usage = usage_survey(s, im);
-    bool is_on_consumer = false, is_local = false;
-    struct assignment a;
+    bool is_on_consumer = false;
 
     s->holders_len = 0;
     while ((r = catalogue_next_copy(s->catalogue, im, r)) != NULL) {
         size_t node = roster_find(&s->roster, &r->node);
 
-        if (node != ROSTER_NONE) {
+        if (node != ROSTER_NONE)
             s->holders[s->holders_len++] = node;
-        } else if (survey_is_consumer(s, &r->node)) {
+        else if (survey_is_consumer(s, &r->node))
             is_on_consumer = true;
-            is_local |= node_id_equal(&r->node, &s->self_id);
-        }
     }
+    return is_on_consumer;
+}
+
+struct assignment survey_image(struct survey *s, const struct image *im)
+{
+    struct placement_policy policy;
+    bool follows_usage = usage_survey(s, im);
+    bool is_on_consumer = survey_holders(s, im);
+    bool is_local = is_on_consumer && survey_is_consumer(s, &s->self_id) &&
+                    catalogue_copy(s->catalogue, im, &s->self_id) != NULL;
+    struct assignment a;
+
     a = assignment_make(
         &s->roster,
         &(struct assignment_image){

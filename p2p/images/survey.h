@@ -69,6 +69,9 @@ void survey_clear(struct survey *s);
  * released. */
 void survey_nodes(struct survey *s);
 
+/* Set only `holders`, without the cost of a placement. Returns whether a consumer has a copy. */
+bool survey_holders(struct survey *s, const struct image *im);
+
 /* Decide the placement of one image. */
 struct assignment survey_image(struct survey *s, const struct image *im);
 

@@ -64,7 +64,7 @@ static size_t check_downloads(struct findings *f, const struct survey *s,
     return refusing.len;
 }
 
-/* Surveys each version, which is slow in a large cluster and so is done only during a shortage.
+/* Surveys the unsettled versions, which is slow in a large cluster and so is done only during a shortage.
  * Returns whether nodes are fetching all missing replicas. `summary` may be NULL. */
 static bool survey_shortage(struct findings *f, json_t *summary)
 {
@@ -75,8 +75,11 @@ static bool survey_shortage(struct findings *f, json_t *summary)
 
     survey_nodes(s);
     for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
-        struct assignment a = survey_image(s, im);
+        struct assignment a;
 
+        if (copies_is_settled(im))
+            continue;
+        a = survey_image(s, im);
         if (a.count.is_unreadable && json_array_size(unreadable) < 100)
             (void)json_array_append_new(
                 unreadable, json_sprintf("%s:%s", im->name, im->version));
@@ -572,13 +575,13 @@ static void check_expiry(struct findings *f, const char *name,
 /* Unverified signatures count too, because other hosts and followers may depend on them. */
 static void check_channel_expiry(struct findings *f, struct catalogue *c)
 {
-    const char *name = "", *channel;
+    const char *channel;
     const struct image *im;
 
     for (size_t it = 0; (im = catalogue_next(c, &it)) != NULL;) {
-        if (strcmp(im->name, name) == 0)
-            continue;
-        name = im->name;
+        const char *name = im->name;
+
+        it = catalogue_after(c, name, NULL);
         for (size_t at = 0;
              (channel = catalogue_next_channel_name(c, name, &at)) != NULL;) {
             const struct image_channel *ch =

@@ -94,7 +94,7 @@ static void count_images(struct site_census *c)
     for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
         struct site_loss *site;
 
-        (void)survey_image(s, im);
+        (void)survey_holders(s, im);
         site = find_only_site(c, s->holders, s->holders_len);
         if (site != NULL && site->images.count++ < NAMED_MAX)
             site->images.names =

@@ -50,6 +50,14 @@ void shortage_note(struct catalogue *c, struct catalogue_record *r,
     list_push_back(&c->shortages, &r->shortage);
 }
 
+bool copies_is_settled(const struct image *im)
+{
+    const struct catalogue_record *r =
+        LIST_ENTRY(im, const struct catalogue_record, image);
+
+    return !list_is_linked(&r->shortage) && !r->is_fetched && !im->is_conflict;
+}
+
 /* The order of the catalogue, which keeps the texts independent of the order of the reviews. */
 static bool precedes(const struct catalogue_record *a,
                      const struct catalogue_record *b)
