@@ -2176,6 +2176,12 @@ paths:
           in: query
           description: List the versions that lack a signature that `trust.publishers` requires, instead of the others.
           schema: {type: boolean}
+        - name: brief
+          in: query
+          description: |
+            List only the 8 highest versions of each image, the 8 latest additions, and the versions that have
+            a channel, a conflict, too few replicas or a pending replica. It cannot be combined with `refused`.
+          schema: {type: boolean}
         - {$ref: "#/components/parameters/FleetView"}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
@@ -2194,6 +2200,7 @@ paths:
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Image"}}
                   next: {$ref: "#/components/schemas/Next"}
+                  total: {type: integer, description: "With `brief`, the number of matching versions, including the omitted ones."}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/image-history/{name}:

@@ -269,7 +269,7 @@ ROUTE_IF("DELETE", V1 "/tags/{*name}", "deleteTag", "", BODY_NONE,
 /* Forwarded writes: the catalogue verifies the result, and a full member can write the entries
  * anyway. */
 ROUTE("GET", V1 "/images", "listImages",
-      "name q os arch format label refused cursor limit", BODY_NONE,
+      "name q os arch format label refused brief cursor limit", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_list, .rule = RULE_BY_HANDLER,
       .shows_fleet = true)
 ROUTE("GET", V1 "/image-history/{name}", "getImageHistory", "", BODY_NONE,

@@ -29,6 +29,8 @@
 
 #define PAGE_BYTES (16u << 20)
 #define CURSOR_SIZE (2 * IMAGE_NAME_SIZE)
+/* A brief list has this many versions of each image, and this many recent additions. */
+#define BRIEF_VERSIONS 8
 
 /* In each job, the parameters are above the dashed line and the results below it. */
 
@@ -47,7 +49,9 @@ struct image_list_job {
     char after[CURSOR_SIZE]; /* "NAME:VERSION" */
     size_t limit;
     bool lists_refused; /* instead of the accepted versions */
+    bool is_brief;
     /* ---- */
+    size_t total;    /* if `is_brief`: the matching versions, listed or not */
     struct buf text; /* all items, without their local state */
     size_t *ends;    /* the end of each item in `text` */
     struct hash *hashes;
@@ -526,23 +530,73 @@ static enum err add_item(struct image_list_job *list, const struct image *im)
     return e;
 }
 
+static bool is_selected(const struct image_list_job *list,
+                        const struct image *im)
+{
+    return matches_filter(&list->filter, im) &&
+           caller_may_name(&list->job.caller, SCOPE_IMAGES_READ, im->name);
+}
+
+/* Returns the number of selected versions, and puts the latest additions into `recent`, which must
+ * be zeroed. The search runs backwards, because higher versions are usually newer. */
+static size_t find_recent(const struct image_list_job *list,
+                          const struct image *recent[static BRIEF_VERSIONS])
+{
+    struct catalogue *c = list->job.daemon->images;
+    size_t total = 0;
+
+    for (size_t at = catalogue_len(c); at-- > 0;) {
+        const struct image *im = catalogue_next(c, &(size_t){at});
+
+        if (!is_selected(list, im))
+            continue;
+        total++;
+        for (size_t i = BRIEF_VERSIONS; i-- > 0;) {
+            if (recent[i] != NULL && strcmp(im->added, recent[i]->added) <= 0)
+                break;
+            if (i + 1 < BRIEF_VERSIONS)
+                recent[i + 1] = recent[i];
+            recent[i] = im;
+        }
+    }
+    return total;
+}
+
+/* Does a brief list have the version at this position of the catalogue? */
+static bool is_notable(struct catalogue *c, size_t at,
+                       const struct image *recent[static BRIEF_VERSIONS])
+{
+    const struct image *im = catalogue_next(c, &(size_t){at});
+    const struct image *higher =
+        catalogue_next(c, &(size_t){at + BRIEF_VERSIONS});
+
+    for (size_t i = 0; i < BRIEF_VERSIONS; i++)
+        if (recent[i] == im)
+            return true;
+    return higher == NULL || strcmp(higher->name, im->name) != 0 ||
+           !copies_is_settled(im) ||
+           catalogue_next_channel(c, &(size_t){0}, im) != NULL;
+}
+
 static enum err add_items(struct image_list_job *list)
 {
     struct catalogue *c = list->job.daemon->images;
-    const struct image *im, *last = NULL;
+    const struct image *im, *last = NULL, *recent[BRIEF_VERSIONS] = {0};
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     size_t it = 0;
     enum err e = ERR_OK;
 
     survey_nodes(copies_survey(list->job.daemon->copies));
+    if (list->is_brief)
+        list->total = find_recent(list, recent);
     if (list->after[0] != '\0' && image_name_split(list->after, name, version))
         it = list->lists_refused ? catalogue_refused_after(c, name, version)
                                  : catalogue_after(c, name, version);
     while (e == ERR_OK &&
            (im = list->lists_refused ? catalogue_next_refused(c, &it)
                                      : catalogue_next(c, &it)) != NULL) {
-        if (!matches_filter(&list->filter, im) ||
-            !caller_may_name(&list->job.caller, SCOPE_IMAGES_READ, im->name))
+        if (!is_selected(list, im) ||
+            (list->is_brief && !is_notable(c, it - 1, recent)))
             continue;
         /* Conflicting entries of a version must be on the same page, because the cursor skips
          * the entire version. */
@@ -794,7 +848,9 @@ static void reply_image_list(struct call *c)
     enum err e;
 
     buf_init(&out, 2 * PAGE_BYTES);
-    e = buf_printf(&out, "{\"items\":[");
+    e = list->is_brief
+            ? buf_printf(&out, "{\"total\":%zu,\"items\":[", list->total)
+            : buf_printf(&out, "{\"items\":[");
     for (size_t i = 0; i < list->len && e == ERR_OK; i++) {
         if (i > 0)
             e = buf_add_u8(&out, ',');
@@ -853,10 +909,14 @@ void handle_image_list(struct call *c)
     buf_init(&list->text, PAGE_BYTES);
     if (!read_limit(c, &list->limit) || !read_filter(c, &list->filter) ||
         !read_flag(c, "refused", &list->lists_refused) ||
+        !read_flag(c, "brief", &list->is_brief) ||
         !read_text_param(c, "cursor", list->after, sizeof list->after))
         return;
     if (list->after[0] != '\0' && !image_name_split(list->after, name, version))
         reply_bad_cursor(c);
+    else if (list->is_brief && list->lists_refused)
+        reply_invalid(c, "?brief",
+                      "the list of refused versions has no brief form");
     else
         call_run(c, SUBJECT_NODE, reply_image_list);
 }

@@ -321,3 +321,23 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
     assert.doesNotMatch(JSON.stringify(body), /guarded|twice|\bapp\b/);
   });
 });
+
+test('the overview counts a large catalogue without reading all of it', { skip: missing }, async (t) => {
+  const node = await startNode(t);
+  await Promise.all(Array.from({ length: 10 }, async (_, major) => {
+    for (let minor = 0; minor < 11; minor++) await node.addImage(`app:${major}.${minor}`, 100);
+  }));
+  await node.addImage('web:1', 100);
+  const context = await (await openBrowser(t)).newContext({ viewport: FIRST_SCREEN });
+  const queries = new Set();
+  context.on('request', (it) => it.url().includes('/api/v1/images?') && queries.add(new URL(it.url()).search));
+  const page = await openPage(context, node.url('/'));
+  const tile = page.getByRole('region', { name: 'Images', exact: true }).filter({ hasText: /2\s*111 versions/ });
+  await tile.waitFor();
+  assert.deepEqual([...queries], ['?brief=true&limit=1000']);
+
+  // An older node does not know the parameter.
+  await page.route(/brief=true/, (route) => route.continue({ url: route.request().url().replace('brief', 'unknown') }));
+  await page.reload();
+  await tile.waitFor();
+});

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 
 import { startWithSecret } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
+import { PASSWORD } from '../lib/login.mjs';
 import { hasReplica, holdersOf, sql } from '../lib/stored.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
@@ -159,4 +160,25 @@ test('a catalogue entry with a key that is too long blocks no request', async (t
   await a.api('PUT', `/docs/image-catalogue/entries/${'k'.repeat(500)}`, { body: '{}' });
   await within(STEP_MS, 'an image is added', a.addImage('x:2'));
   assert.equal((await listed(a)).length, 2);
+});
+
+test('a brief list omits the old versions that need no attention', async (t) => {
+  const [a] = await openCluster(t, ['a']);
+  const refs = (name, from, to) => Array.from({ length: to - from + 1 }, (_, i) => `${name}:${from + i}`);
+  const refsOf = (items) => items.map((im) => `${im.name}:${im.version}`);
+  for (const ref of ['db:1', ...refs('app', 2, 20), ...refs('web', 1, 10), 'app:1']) await a.addImage(ref, 100);
+  await a.api('PUT', '/images/app/stable', { json: { version: '3' } });
+  await a.api('PUT', '/images/app/5/placement', { json: { replicas: 2 } });
+  await until('the shortage is known', async () => await a.metric('firn_images_underreplicated') === 1);
+
+  const first = await a.api('GET', '/images?brief=true&limit=2');
+  const rest = await a.api('GET', `/images?brief=true&cursor=${first.next}`);
+  assert.deepEqual(refsOf([...first.items, ...rest.items]), ['app:1', 'app:3', 'app:5', ...refs('app', 13, 20), 'db:1', ...refs('web', 3, 10)]);
+  assert.deepEqual([first.total, rest.total, rest.next], [31, 31, null]);
+
+  const { token } = await a.api('POST', '/tokens', { json: { name: 'web', scopes: [], rules: ['images:read=web'] } });
+  assert.equal((await a.call('GET', `${API}?brief=true&refused=true`)).status, 400);
+  await a.api('PUT', '/users/admin', { json: { password: PASSWORD }, headers: { authorization: `Bearer ${a.ownerToken()}` } });
+  const limited = await a.api('GET', '/images?brief=true', { headers: { authorization: `Bearer ${token}` } });
+  assert.deepEqual([refsOf(limited.items), limited.total], [refs('web', 3, 10), 10]);
 });

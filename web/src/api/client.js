@@ -199,11 +199,12 @@ export const call = async (method, path, body, headers, options) =>
  * The items of all pages of a list.
  * @template Item
  * @param {(filter: Query) => Path<Page<Item>, any>} route
+ * @param {string | null} [from] the `next` of a page that the caller has read
  */
-export async function callAll(route) {
+export async function callAll(route, from = '') {
   /** @type {Item[]} */
   const all = [];
-  for (let cursor = /** @type {string | null} */ (''); cursor !== null;) {
+  for (let cursor = from; cursor !== null;) {
     const page = await call('GET', route({ limit: 1000, cursor }));
     all.push(...page.items);
     cursor = page.next;

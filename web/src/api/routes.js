@@ -93,7 +93,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<never, Rest.ConnectionTest>} connectTest
  * @property {(node: string) => string} diagOf the report of another node, as a download
  * @property {() => Path<Rest.Trust>} trust
- * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
+ * @property {(filter?: Query) => Path<Page<Rest.Image> & { total?: number }>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
  * @property {(name: string) => Path<{ channels: Rest.ChannelHistory[] }>} imageHistory

@@ -37,11 +37,11 @@ function NodesTile() {
       ${total === 1 ? 'No other nodes' : hasNoCluster ? 'No cluster' : sites ? count(sites, 'site') : 'No site labels'}</${Tile}>`;
 }
 
-/** @param {{ images: Rest.Image[] | null }} props */
+/** @param {{ images: { items: Rest.Image[], total: number } | null }} props */
 const ImagesTile = ({ images }) => html`
   <${Tile} name="Images" page="images" icon="images"
-    figure=${images && numberText(new Set(images.map((it) => it.name)).size)}>
-    ${count(images?.length ?? 0, 'version')}</${Tile}>`;
+    figure=${images && numberText(new Set(images.items.map((it) => it.name)).size)}>
+    ${count(images?.total ?? 0, 'version')}</${Tile}>`;
 
 /** @param {{ total?: Rest.FileTotal, isOlder: boolean }} props */
 const FilesTile = ({ total, isOlder }) => html`
@@ -70,7 +70,7 @@ function NetworkTile() {
       ${speed('out')} out</${Tile}>`;
 }
 
-/** @param {{ images: Rest.Image[] | null, total?: Rest.FileTotal }} props */
+/** @param {{ images: { items: Rest.Image[], total: number } | null, total?: Rest.FileTotal }} props */
 export const Tiles = ({ images, total }) => html`
   <div class="card tiles">
     <${NodesTile} /><${ImagesTile} images=${images} />

@@ -7,6 +7,7 @@ import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
 import { eventLog, readEarlier } from '../state/events.js';
+import { readNotableImages } from '../state/images.js';
 import { useHint } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
@@ -88,8 +89,6 @@ async function readNewestFiles() {
   return isOlderNode() ? call('GET', routes.blobs(filter)) : call('GET', routes.files(filter));
 }
 
-const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.images));
-
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
 /** The map shows the first rollout. Rollouts that only wait for offline targets come last. @type {(it: Rest.Rollout) => number} */
@@ -104,7 +103,7 @@ const readUnderWay = async (configs) => ranked(await withTargets([...configs, ..
 export function Overview() {
   for (const watch of [watchNode, watchStorage, watchMachines, watchPeers])
     useEffect(watch, []);
-  const images = useHint(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
+  const images = useHint(readNotableImages, { on: ['peer', 'tag', 'image', 'replicas'] });
   const configs = useHint(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
   const open = configs?.filter((it) => it.staged || /running|halted/.test(it.release?.state ?? '')) ?? [];
   const underWay = useHint(() => readUnderWay(open),
@@ -127,16 +126,16 @@ export function Overview() {
           ${few.map((it) => html`
             <${RolloutCard} key=${rolloutName(it)} of=${it} onRollBack=${it.channel ? rollBackImage : rollBackConfig} isBrief />`)}
           ${toggle}
-          ${isAlone && !few.length && html`<${FirstSteps} hasImages=${Boolean(images?.length)} hasFiles=${Boolean(files?.items.length)} />`}
+          ${isAlone && !few.length && html`<${FirstSteps} hasImages=${Boolean(images?.total)} hasFiles=${Boolean(files?.items.length)} />`}
         </div>
         <${Card} title="Topology" className="topology-card" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
           ${expected.value && html`<${LiveTopology} rollout=${underWay[0]} isBrief />`}</${Card}>
         <${Tiles} images=${images} total=${files?.total} />
-        <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} halted=${halts} />
+        <${Happened} files=${files?.items ?? []} images=${images?.items ?? []} configs=${configs ?? []} halted=${halts} />
       </div>
       <${Card} title="Active transfers" className="transfers-card"
         actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
-        <${Replications} images=${images ?? []} />
+        <${Replications} images=${images?.items ?? []} />
         ${whyNot('blobs:read') ? html`<${Denied} what="transfers" why=${whyNot('blobs:read')} />`
           : html`<${TransferList} /><${TransferForm} isBare />`}
       </${Card}>

@@ -1,10 +1,11 @@
 // The images that this browser uploads, and the imports that it has started. Both continue while
 // another page is shown.
 import { signal } from '@preact/signals';
-import { asProblem, call, hint } from '../api/client.js';
+import { asProblem, call, callAll, find, hint } from '../api/client.js';
 import { uploadImage } from '../api/resumable.js';
 import { routes } from '../api/routes.js';
 import { refOf } from '../lib/images.js';
+import { whyNot } from './login.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { Pause } from '../api/resumable.js' */
@@ -28,6 +29,21 @@ export const imageChanges = signal(0);
  * @type {<Result>(work: Promise<Result>) => Promise<Result>}
  */
 export const changeImages = (work) => work.finally(() => imageChanges.value++);
+
+/**
+ * The versions that the overview and the map need, and the number of all versions. The old versions of a
+ * large catalogue are omitted.
+ * @returns {Promise<{ items: Rest.Image[], total: number }>}
+ */
+export async function readNotableImages() {
+  if (whyNot('images:read')) return { items: [], total: 0 };
+  const first = await call('GET', routes.images());
+  if (first.next === null) return { items: first.items, total: first.items.length };
+  const page = await find(call('GET', routes.images({ brief: 'true', limit: 1000 })), 'invalid_request');
+  const items = !page ? await callAll(routes.images) // 0.7.0 and older
+    : [...page.items, ...await callAll((filter) => routes.images({ brief: 'true', ...filter }), page.next)];
+  return { items, total: page?.total ?? items.length };
+}
 
 /** @type {Promise<unknown>} */
 let turn = Promise.resolve();

@@ -6,6 +6,7 @@ import { routes } from '../../api/routes.js';
 import { visible } from '../../lib/format.js';
 import { rolloutStatus } from '../../lib/node_status.js';
 import { progressText } from '../../lib/rollouts.js';
+import { readNotableImages } from '../../state/images.js';
 import { useHint } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
 import { isOlderNode, node } from '../../state/node.js';
@@ -23,7 +24,7 @@ const mostVersions = 5; // of one image, beside those with a channel or a runnin
 
 /** The subjects that the user may read, and that of a running rollout. */
 async function readSubjects() {
-  const [images, configs, rules] = await Promise.all([whyNot('images:read') ? [] : callAll(routes.images),
+  const [{ items: images }, configs, rules] = await Promise.all([readNotableImages(),
     !node.value || isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations), readRules()]);
   const rule = rules.find((it) => it.state === 'running');
   const config = configs.find((it) => it.release?.state === 'running');
