@@ -98,8 +98,7 @@ static char *format_cursor(json_t *key)
     return cursor;
 }
 
-/* `*out` is NULL for the first page. */
-static bool read_cursor(struct call *c, const char *order, json_t **out)
+bool items_read_cursor(struct call *c, const char *order, json_t **out)
 {
     const char *text = uri_param(&c->uri, "cursor");
     size_t fields = 1;
@@ -153,7 +152,7 @@ void reply_items_object(struct call *c, json_t *object, const char *order)
     json_t *after = NULL;
     char *next = NULL;
 
-    if (read_optional_limit(c, &limit) && read_cursor(c, order, &after)) {
+    if (read_optional_limit(c, &limit) && items_read_cursor(c, order, &after)) {
         json_t *page = select_page(json_object_get(object, "items"), order,
                                    after, limit, &next);
 

@@ -18,6 +18,11 @@
 /* Keeps the given order, for a list that changes only by growing at its end. */
 #define ITEMS_BY_POSITION ""
 
+/* For a handler that selects its page first. `*out` becomes the array of the cursor's values, whose
+ * types are unchecked, or NULL for the first page. The caller releases it, also after the result
+ * false, which means that the call was refused. */
+bool items_read_cursor(struct call *c, const char *order, json_t **out);
+
 /* Takes ownership of `items`; NULL means that memory ran out. */
 void reply_items(struct call *c, json_t *items, const char *order);
 
