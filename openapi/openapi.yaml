@@ -11069,6 +11069,14 @@ components:
       type: object
       required: [totals, rates, peers, seconds, minutes]
       properties:
+        counts:
+          type: object
+          description: The number of downloads in each state that is not final. Absent in 0.7.0 and older.
+          required: [queued, running, paused]
+          properties:
+            queued: {type: integer, minimum: 0}
+            running: {type: integer, minimum: 0}
+            paused: {type: integer, minimum: 0}
         totals:
           type: object
           required: [in, out]

@@ -277,6 +277,12 @@ size_t transfer_list(struct transfers *ts, uint64_t before,
                      const struct transfer_filter *filter,
                      struct transfer_info *out, size_t max);
 
+/* The transfers that have not ended, by the state that transfer_list() reports. */
+struct transfer_counts {
+    size_t queued, running, paused;
+};
+struct transfer_counts transfer_count(const struct transfers *ts);
+
 /* The listener runs on every change of state and, while bytes move, at least
  * 4 times a second; after an end state (COMPLETED, FAILED, CANCELLED) not
  * any more. There is one; NULL removes it. */

@@ -766,6 +766,17 @@ size_t transfer_list(struct transfers *ts, uint64_t before,
     return n;
 }
 
+/* A queued transfer is not in the queue while the store looks its blob up. */
+struct transfer_counts transfer_count(const struct transfers *ts)
+{
+    size_t others = ts->active_len + ts->paused_len + ts->ended_len;
+
+    assert(others <= ts->by_id.len);
+    return (struct transfer_counts){.queued = ts->by_id.len - others,
+                                    .running = ts->active_len,
+                                    .paused = ts->paused_len};
+}
+
 void transfer_listen(struct transfers *ts, transfer_listener_fn *fn, void *arg)
 {
     ts->listener = fn;

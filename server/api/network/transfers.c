@@ -89,6 +89,7 @@ struct transfer_stats_job {
     struct traffic_view *view; /* owned by the job */
     struct traffic_bytes minutes[HISTORY_DAY_POINTS];
     size_t minutes_len;
+    struct transfer_counts counts;
     uint64_t seconds_from_ms, minutes_from_ms; /* wall clock */
 };
 
@@ -424,6 +425,7 @@ static void stats_run(void *arg)
         job_finish(&stats->job, ERR_NOMEM);
         return;
     }
+    stats->counts = transfer_count(stats->job.node->transfers);
     transfers_get_traffic(stats->job.node->transfers, stats->view);
     stats->seconds_from_ms = wall - (now - stats->view->seconds_from_ms);
     stats->minutes_len =
@@ -998,6 +1000,13 @@ static json_t *json_points(const struct traffic_bytes *at, size_t len,
                      "step_s", step_s, "in", in, "out", out);
 }
 
+static json_t *json_counts(const struct transfer_counts *n)
+{
+    return json_pack("{s:o, s:o, s:o}", "queued", json_u64(n->queued),
+                     "running", json_u64(n->running), "paused",
+                     json_u64(n->paused));
+}
+
 static void stats_answered(struct call *c)
 {
     const struct transfer_stats_job *stats = c->job;
@@ -1006,13 +1015,14 @@ static void stats_answered(struct call *c)
     reply_json(
         c, 200,
         json_pack(
-            "{s:o, s:o, s:o, s:o, s:o}", "totals", json_totals(&v->total),
+            "{s:o, s:o, s:o, s:o, s:o, s:o}", "totals", json_totals(&v->total),
             "rates", json_rates(&v->rate), "peers",
             json_list(v->peers, v->peers_len, json_traffic), "seconds",
             json_points(v->seconds, v->seconds_len, stats->seconds_from_ms, 1),
             "minutes",
             json_points(stats->minutes, stats->minutes_len,
-                        stats->minutes_from_ms, 60)));
+                        stats->minutes_from_ms, 60),
+            "counts", json_counts(&stats->counts)));
 }
 
 void handle_transfer_stats(struct call *c)

@@ -80,6 +80,7 @@ test('a pause gives the place to the next and keeps what came', async (t) => {
   assert.equal(paused.state, 'paused');
   assert.equal((await node.ended(next.id)).state, 'completed');
   const { items } = await node.api('GET', '/transfers?state=paused');
+  assert.deepEqual((await node.api('GET', '/transfers/stats')).counts, { queued: 0, running: 0, paused: 1 });
   assert.deepEqual(items.map((x) => x.id), [id]);
   await patch(node, id, { state: 'running', max_bps: 0 });
   const done = await node.ended(id);

@@ -191,6 +191,8 @@ TEST(transfers, one_place_runs_them_in_order_and_history_is_bounded)
         loop_run_once(world.loop, 10);
         transfers_get_stats(b.transfers, &st);
         CHECK(st.transfers_running <= 1);
+        CHECK_EQ_U64(transfer_count(b.transfers).queued,
+                     transfer_list(b.transfers, 0, &filter, infos, N));
     } while (st.transfers_completed < N);
     loop_run_once(world.loop, 0);
     CHECK_EQ_U64(transfer_list(b.transfers, 0, NULL, infos, N), 5);
