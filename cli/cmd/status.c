@@ -75,6 +75,22 @@ static enum err on_transfer(const json_t *v, void *arg)
     return ERR_OK;
 }
 
+/* A node before 0.8.0 reports no counts, so all its transfers must be listed. */
+static enum err read_activity(struct cli *c, const json_t *stats,
+                              struct activity *a, struct errmsg *em)
+{
+    const json_t *counts = json_object_get(stats, "counts");
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/transfers");
+    if (counts != NULL) {
+        a->waiting = api_u64(counts, "queued", 0);
+        a->paused = api_u64(counts, "paused", 0);
+        path_query(&p, "state", "running");
+    }
+    return pages_walk(c, &p, on_transfer, a, em);
+}
+
 static void print_running(const json_t *v)
 {
     char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?", rate[HUMAN_SIZE];
@@ -267,8 +283,7 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/transfers/stats", NULL, &s->stats, em);
     if (e == ERR_OK)
-        e = pages_walk_all(c, "/api/v1/transfers", on_transfer, &s->activity,
-                           em);
+        e = read_activity(c, s->stats, &s->activity, em);
     if (e == ERR_OK &&
         strcmp(api_str(json_object_get(s->node, "cluster"), "state"),
                "member") == 0)

@@ -51,6 +51,26 @@ test('status reports failed components', async (t) => {
     '(`firn doctor` explains it)\n');
 });
 
+test('status counts the queue without listing it, unless the node is older', async (t) => {
+  const transfers = ['running', 'queued', 'queued', 'queued', 'paused', 'paused'].map((state) => ({ state }));
+  for (const [counts, filter] of [[{ running: 1, queued: 3, paused: 2 }, 'running'], [undefined, null]]) {
+    const filters = [];
+    const fake = await fakeNode(t, {
+      'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
+      'GET /api/v1/storage': { json: { used: 0, free: 0 } },
+      'GET /api/v1/transfers/stats': { json: { counts } },
+      'GET /api/v1/transfers': (request, response) => {
+        const state = new URL(request.url, 'http://localhost').searchParams.get('state');
+        filters.push(state);
+        fake.answer(response, { json: { items: transfers.filter((x) => x.state === (state ?? x.state)), next: null } });
+      },
+      'GET /readyz': { type: 'text/plain', text: '[+]loop ok\n' },
+    });
+    assert.match((await fake.cli(['status'])).out, /1 running, 3 waiting, 2 paused/);
+    assert.deepEqual(filters, [filter]);
+  }
+});
+
 test('prune deletes cached files, and with --untagged also untagged files', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
