@@ -224,9 +224,13 @@ void *map_remove(struct map *m, const void *key)
     return value;
 }
 
-/* Has the entry run over the end of the table and sit before its home? */
+/* Has the entry run over the end of the table and sit before its home?
+ * Then no slot before it is empty, which is cheaper to check than its hash. */
 static bool is_wrapped(const struct map *m, size_t i)
 {
+    for (size_t before = 0; before < i; before++)
+        if (*slot_at(m, before) == NULL)
+            return false;
     return home_of(m, slot_key(slot_at(m, i))) > i;
 }
 
