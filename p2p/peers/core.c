@@ -542,6 +542,7 @@ static void tick(struct core *c)
     c->is_reachable_stale |= records_expire(c->records, c->now) > 0;
     core_count_nodes(c);
     c->flows.is_stale = true;
+    c->is_lost_stale = true;
     if (c->now >= c->save_ms)
         core_save_unsaved(c);
     if (c->now >= c->sweep_ms)

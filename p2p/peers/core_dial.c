@@ -265,6 +265,7 @@ void core_choose_mesh(struct core *c)
     if (room == NULL)
         return;
     c->is_mesh_stale = false;
+    c->is_lost_stale = true;
     c->has_unwanted = false;
     c->growing_ms = 0;
     c->failing = 0;
@@ -536,10 +537,14 @@ static bool is_any_lost(const struct core *c)
 /* Discovery searches while no peer is connected, or one was lost. */
 void core_update_looking(struct core *c)
 {
-    bool is_looking =
-        c->is_online && (c->count[PEER_CONNECTED] == 0 || is_any_lost(c));
     struct core_action *a;
+    bool is_looking;
 
+    if (c->is_lost_stale)
+        c->is_any_lost = is_any_lost(c);
+    c->is_lost_stale = false;
+    is_looking =
+        c->is_online && (c->count[PEER_CONNECTED] == 0 || c->is_any_lost);
     if (is_looking == c->is_looking)
         return;
     a = core_act(c, CORE_DO_LOOK, NULL);

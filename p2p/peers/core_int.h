@@ -180,6 +180,9 @@ struct core {
     struct node_id self;
     uint64_t now, wall, random;
     bool is_online, is_looking;
+    /* Was a wanted peer lost recently? The answer takes a scan of the table, so it is kept until
+     * the next tick, a choice of the mesh, or the loss or return of such a peer. */
+    bool is_any_lost, is_lost_stale;
     struct addr own_addrs[CORE_OWN_ADDRS];
     size_t own_addrs_len;
     uint64_t blobs, bytes, room, used;

@@ -70,6 +70,7 @@ void core_set_lost(struct core *c, struct core_peer *cp, bool is_lost)
         c->lost++;
     else
         c->lost--;
+    c->is_lost_stale |= core_wants(c, cp) || c->lost == 0;
 }
 
 static void on_connected(struct core *c, struct core_peer *cp)
