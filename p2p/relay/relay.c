@@ -103,6 +103,29 @@ static void evict_circuit(struct relay *r)
         circuit_free(oldest);
 }
 
+static void set_peer(struct circuit *ci, const struct node_id *peer)
+{
+    ci->peer = *peer;
+    list_remove(&ci->of_peer);
+    list_push_back(&ci->r->by_peer[peer->b[0]], &ci->of_peer);
+}
+
+struct circuit *circuit_next_of(const struct relay *r,
+                                const struct node_id *peer,
+                                const struct circuit *after)
+{
+    const struct list *head = &r->by_peer[peer->b[0]];
+
+    for (struct list *it = after != NULL ? after->of_peer.next : head->next;
+         it != head; it = it->next) {
+        struct circuit *ci = LIST_ENTRY(it, struct circuit, of_peer);
+
+        if (node_id_equal(&ci->peer, peer))
+            return ci;
+    }
+    return NULL;
+}
+
 enum err circuit_new(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
                      enum quic_detour_kind kind, const struct node_id *peer,
                      struct circuit **out)
@@ -115,7 +138,6 @@ enum err circuit_new(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
     if (ci == NULL)
         return ERR_LIMIT;
     ci->r = r;
-    ci->peer = *peer;
     memcpy(ci->id, id, sizeof ci->id);
     quic_detour_addr(id, kind, &ci->addr);
     ci->work.fn = on_work;
@@ -126,6 +148,7 @@ enum err circuit_new(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
         free(ci);
         return ERR_NOMEM;
     }
+    set_peer(ci, peer);
     set_tick(r);
     *out = ci;
     return ERR_OK;
@@ -135,6 +158,7 @@ void circuit_free(struct circuit *ci)
 {
     close_circuit(ci);
     iroh_unlink(ci);
+    list_remove(&ci->of_peer);
     map_remove(&ci->r->circuits, ci->id);
     loop_defer_cancel(&ci->work);
     buf_clear(&ci->waiting);
@@ -644,7 +668,7 @@ static bool on_met(const struct node_id *peer, const struct addr *from,
     if (ci == NULL)
         return quic_detour_kind(from) != QUIC_BY_IROH;
     if (!ci->is_origin && !is_iroh(ci))
-        ci->peer = *peer;
+        set_peer(ci, peer);
     /* An iroh relay can put any source id on a datagram. */
     if (!node_id_equal(&ci->peer, peer))
         return !is_iroh(ci);
@@ -657,11 +681,10 @@ static bool on_met(const struct node_id *peer, const struct addr *from,
 
 void relay_find(const struct relay *r, struct node_addr *node)
 {
-    const struct circuit *ci, *incoming = NULL;
-    size_t it = 0;
+    const struct circuit *ci = NULL, *incoming = NULL;
 
-    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL) {
-        if (!is_tunnel(ci) || !node_id_equal(&ci->peer, &node->id))
+    while ((ci = circuit_next_of(r, &node->id, ci)) != NULL) {
+        if (!is_tunnel(ci))
             continue;
         if (!ci->is_origin && ci->state == CIRCUIT_OPEN)
             incoming = ci;
@@ -847,15 +870,13 @@ static uint64_t note_dial(struct circuit *ci)
  * lengthens the path. */
 static bool is_iroh_shorter(const struct relay *r, const struct node_id *peer)
 {
-    const struct circuit *ci;
+    const struct circuit *ci = NULL;
     struct node_id hop;
-    size_t it = 0;
 
     if (!r->cfg.next(peer, NULL, 0, true, &hop, r->cfg.arg))
         return false;
-    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
-        if (is_iroh(ci) && node_id_equal(&ci->peer, &hop) &&
-            quic_has_connection_at(r->q, &ci->addr))
+    while ((ci = circuit_next_of(r, &hop, ci)) != NULL)
+        if (is_iroh(ci) && quic_has_connection_at(r->q, &ci->addr))
             return true;
     return false;
 }
@@ -909,14 +930,12 @@ static size_t find_circuits(const struct node_id *peer,
 static void on_forget(const struct node_id *peer, void *arg)
 {
     struct relay *r = arg;
-    struct circuit *ci;
-    size_t it = 0;
+    struct circuit *ci = NULL;
 
-    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
-        if (node_id_equal(&ci->peer, peer)) {
-            ci->is_forgotten = true;
-            set_tick(r);
-        }
+    while ((ci = circuit_next_of(r, peer, ci)) != NULL) {
+        ci->is_forgotten = true;
+        set_tick(r);
+    }
 }
 
 static void on_endpoint_closed(void *arg)
@@ -988,6 +1007,8 @@ enum err relay_new(const struct relay_config *cfg, struct relay **out)
         return ERR_NOMEM;
     r->cfg = *cfg;
     map_init(&r->circuits, QUIC_DETOUR_ID, SIZE_MAX);
+    for (size_t i = 0; i <= UINT8_MAX; i++)
+        list_init(&r->by_peer[i]);
     list_init(&r->transits);
     limit_own_init(&r->own_down, PRIORITY_LOW, 0);
     limit_own_init(&r->own_up, PRIORITY_LOW, cfg->max_speed);

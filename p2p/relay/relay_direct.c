@@ -85,11 +85,10 @@ void circuit_punch_again(struct circuit *ci)
 static struct circuit *find_open_circuit(const struct relay *r,
                                          const struct node_id *peer)
 {
-    struct circuit *ci;
-    size_t it = 0;
+    struct circuit *ci = NULL;
 
-    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
-        if (ci->state == CIRCUIT_OPEN && node_id_equal(&ci->peer, peer))
+    while ((ci = circuit_next_of(r, peer, ci)) != NULL)
+        if (ci->state == CIRCUIT_OPEN)
             return ci;
     return NULL;
 }
@@ -119,12 +118,10 @@ void relay_called(const struct node_id *peer, const struct addr *from,
 /* The peer's first call precedes its first request, so that call is answered here. */
 void relay_allow_direct(struct relay *r, const struct node_id *peer)
 {
-    struct circuit *ci;
-    size_t it = 0;
+    struct circuit *ci = NULL;
 
-    while (r->q != NULL && (ci = map_next(&r->circuits, &it, NULL)) != NULL) {
-        if (ci->is_granted || quic_detour_kind(&ci->addr) != QUIC_BY_IROH ||
-            !node_id_equal(&ci->peer, peer))
+    while (r->q != NULL && (ci = circuit_next_of(r, peer, ci)) != NULL) {
+        if (ci->is_granted || quic_detour_kind(&ci->addr) != QUIC_BY_IROH)
             continue;
         ci->is_granted = true;
         if (ci->state == CIRCUIT_OPEN && ci->called_ms != 0)
@@ -144,14 +141,12 @@ static bool must_wait(const struct circuit *ci, const struct addr *at)
 
 static void note_pong(struct relay *r, const struct node_id *peer)
 {
-    struct circuit *ci;
-    size_t it = 0;
+    struct circuit *ci = NULL;
 
-    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
-        if (node_id_equal(&ci->peer, peer)) {
-            ci->pong_ms = loop_now_ms(r->cfg.loop);
-            ci->first_dial_ms = 0;
-        }
+    while ((ci = circuit_next_of(r, peer, ci)) != NULL) {
+        ci->pong_ms = loop_now_ms(r->cfg.loop);
+        ci->first_dial_ms = 0;
+    }
 }
 
 /* A symmetric NAT gives the peer a different public address for each destination. This node can

@@ -58,6 +58,7 @@ struct circuit {
     struct addr addr;
     bool is_origin; /* this node started the circuit */
     struct node_id peer;
+    struct list of_peer; /* in relay.by_peer */
     enum circuit_state state;
     struct hop_dial *dial;
     struct conn *conn; /* a reference; NULL: none */
@@ -113,6 +114,8 @@ struct relay {
     struct relay_config cfg;
     struct quic *q;      /* NULL: not attached */
     struct map circuits; /* id in the address -> struct circuit */
+    /* The circuits by the first byte of their peer's id. */
+    struct list by_peer[UINT8_MAX + 1];
     struct timer *tick;
     /* Hops that have recently failed to respond. */
     struct {
@@ -136,6 +139,10 @@ ERR_RESULT enum err circuit_new(struct relay *r,
                                 const struct node_id *peer,
                                 struct circuit **out);
 void circuit_free(struct circuit *ci);
+/* The circuit of `peer` that follows `after`, or the first if that is NULL. NULL: there is none. */
+struct circuit *circuit_next_of(const struct relay *r,
+                                const struct node_id *peer,
+                                const struct circuit *after);
 void circuit_offer(struct circuit *ci); /* a dial may use the circuit */
 void circuit_mark_open(struct circuit *ci);
 /* Close the circuit, and fail the dials that wait for it with `tunnel_error`. The failure of a
