@@ -221,16 +221,14 @@ void conn_get_stats(const struct conn *c, struct conn_stats *out)
 
 uint64_t conn_find_path_rtt_ns(const struct conn *c)
 {
+    const struct conn *other = NULL;
     struct addr remote, other_remote;
     uint64_t least = 0;
 
     conn_remote(c, &remote);
-    LIST_FOREACH (it, tmp, &c->q->conns) {
-        const struct conn *other = LIST_ENTRY(it, struct conn, node);
+    while ((other = quic_next_conn_of(c->q, &c->peer, other)) != NULL) {
         struct conn_stats st;
 
-        if (!conn_is_open(other))
-            continue;
         conn_remote(other, &other_remote);
         conn_get_stats(other, &st);
         if (addr_equal(&remote, &other_remote) && st.rtt_recent_min_ns != 0 &&
@@ -365,6 +363,7 @@ void conn_established(struct conn *c)
     struct quic *q = c->q;
 
     c->state = CONN_OPEN;
+    list_push_back(&q->by_peer[c->peer.b[0]], &c->of_peer);
     c->may_offload = q->threads != NULL && find_protocol(c)->is_bulk;
     c->since_ms = loop_now_ms(q->loop);
     c->used_ns = loop_now_ns(q->loop);
@@ -901,6 +900,7 @@ static void finish(struct conn *c, const struct conn_end *end, bool lingers)
     lossy_closed(c, end);
     count_end(c);
     list_remove(&c->node);
+    list_remove(&c->of_peer);
     list_remove(&c->dirty);
     c->state = CONN_ENDED;
     if (c->ng != NULL)

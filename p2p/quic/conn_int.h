@@ -98,6 +98,7 @@ struct conn {
     struct udp *udp;     /* dialled: the socket chosen */
     struct addr detour;  /* dialled by one: where it can go back to */
     struct list node;    /* quic.conns, then quic.lingering */
+    struct list of_peer; /* quic.by_peer */
     struct list dirty;   /* quic.dirty */
     struct expiry expiry;
     ngtcp2_cid cids[QUIC_MAX_CIDS]; /* that lead here */

@@ -307,12 +307,11 @@ static bool is_silent(const struct conn *c)
 static struct conn *find_conn(struct quic *q, const struct node_id *peer,
                               const char *alpn)
 {
-    LIST_FOREACH (it, tmp, &q->conns) {
-        struct conn *c = LIST_ENTRY(it, struct conn, node);
+    struct conn *c = NULL;
 
+    while ((c = quic_next_conn_of(q, peer, c)) != NULL) {
         if (c->dialled && !c->is_fresh && !c->mtu.is_restricted &&
-            conn_is_open(c) && !is_silent(c) && node_id_equal(&c->peer, peer) &&
-            strcmp(c->alpn, alpn) == 0 && !forbidden_bars(c))
+            !is_silent(c) && strcmp(c->alpn, alpn) == 0 && !forbidden_bars(c))
             return c;
     }
     return NULL;
@@ -551,22 +550,27 @@ static void note_response(struct attempt *a, uint64_t at_ms)
                                    at_ms + BUSY_FACTOR * (at_ms - a->begun_ms));
 }
 
+static void note_packets_of(struct attempt *a, const struct conn *c)
+{
+    struct addr remote;
+
+    conn_remote(c, &remote);
+    for (size_t i = 0; i < a->len && quic_detour_id(&remote) == NULL; i++)
+        if (a->candidates[i].state == CANDIDATE_TRYING &&
+            addr_equal(&a->candidates[i].addr, &remote))
+            note_response(a, conn_heard_ms(c));
+}
+
 /* Packets of any connection to the peer count, if they use a direct address that is being tried. */
 static void note_packets(struct attempt *a)
 {
-    LIST_FOREACH (it, tmp, &a->q->conns) {
-        const struct conn *c = LIST_ENTRY(it, struct conn, node);
-        struct addr remote;
+    const struct conn *c = NULL;
 
-        if (c->attempt != a &&
-            !(conn_is_open(c) && node_id_equal(&c->peer, &a->peer)))
-            continue;
-        conn_remote(c, &remote);
-        for (size_t i = 0; i < a->len && quic_detour_id(&remote) == NULL; i++)
-            if (a->candidates[i].state == CANDIDATE_TRYING &&
-                addr_equal(&a->candidates[i].addr, &remote))
-                note_response(a, conn_heard_ms(c));
-    }
+    for (size_t i = 0; i < a->len; i++)
+        if (a->candidates[i].c != NULL)
+            note_packets_of(a, a->candidates[i].c);
+    while ((c = quic_next_conn_of(a->q, &a->peer, c)) != NULL)
+        note_packets_of(a, c);
 }
 
 static void release_candidates(struct attempt *a)
@@ -1137,21 +1141,11 @@ static void add_detours(struct attempt *a, const struct addr *addrs,
 
 static uint64_t detour_wait_ms(const struct quic *q)
 {
-    uint64_t more_ms = 0;
+    struct rtt_sample rtts = quic_sample_rtts(q);
 
-    LIST_FOREACH (it, tmp, &q->conns) {
-        const struct conn *c = LIST_ENTRY(it, struct conn, node);
-        ngtcp2_conn_info info;
-        uint64_t ms;
-
-        if (!conn_is_open(c))
-            continue;
-        conn_get_info(c, &info);
-        ms = DETOUR_RTTS * (info.smoothed_rtt + info.rttvar) / CLOCK_NS_PER_MS;
-        more_ms = ms > more_ms ? ms : more_ms;
-    }
-    return DETOUR_WAIT_MS + quic_dial_slack_ms(q) +
-           (more_ms < DETOUR_SLOW_MAX_MS ? more_ms : DETOUR_SLOW_MAX_MS);
+    return DETOUR_WAIT_MS + overload_slack_ms(rtts.mean_ms) +
+           min_u64(DETOUR_RTTS * rtts.longest_ns / CLOCK_NS_PER_MS,
+                   DETOUR_SLOW_MAX_MS);
 }
 
 /* The caller may know only a forbidden address, such as that of another connection. */

@@ -244,6 +244,8 @@ static void init_tables(struct quic *q)
     map_init(&q->by_token, NGTCP2_STATELESS_RESET_TOKENLEN, SIZE_MAX);
     map_init(&q->by_ip, 16, SIZE_MAX);
     list_init(&q->conns);
+    for (size_t i = 0; i <= UINT8_MAX; i++)
+        list_init(&q->by_peer[i]);
     list_init(&q->lingering);
     list_init(&q->dirty);
     list_init(&q->attempts);
@@ -623,24 +625,49 @@ void quic_each_conn(struct quic *q, void (*fn)(struct conn *c, void *arg),
     }
 }
 
+struct conn *quic_next_conn_of(const struct quic *q, const struct node_id *peer,
+                               const struct conn *after)
+{
+    const struct list *head = &q->by_peer[peer->b[0]];
+
+    assert(q->thread == NULL);
+    for (struct list *it = after != NULL ? after->of_peer.next : head->next;
+         it != head; it = it->next) {
+        struct conn *c = LIST_ENTRY(it, struct conn, of_peer);
+
+        if (conn_is_open(c) && node_id_equal(&c->peer, peer))
+            return c;
+    }
+    return NULL;
+}
+
 static void add_lost(struct conn *c, void *arg)
 {
     *(uint64_t *)arg += conn_count_lost(c);
 }
 
-uint64_t quic_mean_rtt_ms(const struct quic *q)
+struct rtt_sample quic_sample_rtts(const struct quic *q)
 {
-    uint64_t sum_ms = 0, count = 0;
+    uint64_t sum_ms = 0, longest_ns = 0, count = 0;
 
-    LIST_FOREACH (it, tmp, &q->conns) {
+    for (struct list *it = q->conns.prev;
+         it != &q->conns && count < QUIC_RTT_SAMPLES; it = it->prev) {
         const struct conn *c = LIST_ENTRY(it, struct conn, node);
+        ngtcp2_conn_info info;
 
         if (!conn_is_open(c))
             continue;
-        sum_ms += conn_rtt_ms(c);
+        conn_get_info(c, &info);
+        sum_ms += info.smoothed_rtt / CLOCK_NS_PER_MS;
+        longest_ns = max_u64(longest_ns, info.smoothed_rtt + info.rttvar);
         count++;
     }
-    return count > 0 ? sum_ms / count : 0;
+    return (struct rtt_sample){count > 0 ? sum_ms / count : 0, longest_ns};
+}
+
+uint64_t quic_mean_rtt_ms(const struct quic *q)
+{
+    return quic_sample_rtts(q).mean_ms;
 }
 
 uint64_t quic_dial_slack_ms(const struct quic *q)

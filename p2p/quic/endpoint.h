@@ -293,7 +293,7 @@ void quic_set_mapped(struct quic *q, const struct addr *mapped);
 void quic_each_conn(struct quic *q, void (*fn)(struct conn *c, void *arg),
                     void *arg);
 
-/* The mean round-trip time of the established connections, or 0 if there are none. It estimates
+/* The mean round-trip time of the latest connections, or 0 if there are none. It estimates
  * how slowly a peer without a connection will respond. */
 uint64_t quic_mean_rtt_ms(const struct quic *q);
 

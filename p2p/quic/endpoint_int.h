@@ -79,6 +79,8 @@ struct quic {
     struct map by_token;          /* stateless reset token -> struct conn */
     struct map by_ip;             /* 16 bytes -> number of accepted ones */
     struct list conns;            /* not ended */
+    /* Those that were established here, by the first byte of the peer's id. */
+    struct list by_peer[UINT8_MAX + 1];
     size_t conns_len;
     size_t exempt_len;     /* of these; see overload_exempt() */
     size_t half_open;      /* accepted, in handshake */
@@ -164,6 +166,19 @@ void quic_remove_cid(struct quic *q, const ngtcp2_cid *cid);
 void quic_add_token(struct conn *c, const uint8_t *token);
 /* Harmless for one that was not added. */
 void quic_remove_token(struct conn *c, const uint8_t *token);
+/* The open connection with `peer` that was established next after `after`, or the oldest if that is
+ * NULL. NULL: there is none. Not for a child endpoint. */
+struct conn *quic_next_conn_of(const struct quic *q, const struct node_id *peer,
+                               const struct conn *after);
+
+/* Round-trip times of the latest QUIC_RTT_SAMPLES open connections; 0 if there are none. */
+struct rtt_sample {
+    uint64_t mean_ms;
+    uint64_t longest_ns; /* including the variation */
+};
+#define QUIC_RTT_SAMPLES 64
+struct rtt_sample quic_sample_rtts(const struct quic *q);
+
 /* Has the endpoint reached cfg.max_conns? */
 bool quic_is_full(const struct quic *q);
 /* A ceiling was met. */

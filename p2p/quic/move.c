@@ -52,12 +52,10 @@ bool quic_move(struct quic *q, const struct node_id *peer,
                const struct addr *to)
 {
     bool has_begun = false;
+    struct conn *c = NULL;
 
-    LIST_FOREACH (it, tmp, &q->conns) {
-        struct conn *c = LIST_ENTRY(it, struct conn, node);
-
-        if (c->dialled && conn_is_open(c) && conn_uses_detour(c) &&
-            node_id_equal(&c->peer, peer) && conn_move(c, to, false))
+    while ((c = quic_next_conn_of(q, peer, c)) != NULL) {
+        if (c->dialled && conn_uses_detour(c) && conn_move(c, to, false))
             has_begun = true;
     }
     return has_begun;

@@ -137,7 +137,7 @@ static void fill_twin(struct offload *o)
     twin->refs = 1;
     twin->steering = NULL;
     twin->q = o->thread->q;
-    twin->node = twin->dirty = (struct list){0};
+    twin->node = twin->of_peer = twin->dirty = (struct list){0};
     twin->expiry = (struct expiry){0};
     twin->counted_ip = twin->is_exempt = false;
     conn_init_lists(twin);

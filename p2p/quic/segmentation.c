@@ -162,10 +162,10 @@ bool segmentation_begin_turn(struct conn *c, uint64_t bytes_in_flight,
 static bool find_remote(const struct quic *q, const struct suspect_path *p,
                         struct addr *out)
 {
-    LIST_FOREACH (it, tmp, &q->conns) {
-        const struct conn *c = LIST_ENTRY(it, struct conn, node);
+    const struct conn *c = NULL;
 
-        if (conn_is_open(c) && uses_path(c, p)) {
+    while ((c = quic_next_conn_of(q, &p->peer, c)) != NULL) {
+        if (uses_path(c, p)) {
             conn_remote(c, out);
             return true;
         }

@@ -58,14 +58,13 @@ void steer_add(struct conn *c, const struct addr *a, bool is_secondary)
 void steer_pong(struct quic *q, const struct disco_msg *pong)
 {
     size_t at = pong->tx[0];
+    struct conn *c = NULL;
 
-    LIST_FOREACH (it, tmp, &q->conns) {
-        struct conn *c = LIST_ENTRY(it, struct conn, node);
+    while ((c = quic_next_conn_of(q, &pong->sender, c)) != NULL) {
         struct steering *s = c->steering;
 
         if (s == NULL || !s->is_probing || at >= s->len ||
-            memcmp(s->tx + 1, pong->tx + 1, DISCO_TX_LEN - 1) != 0 ||
-            !node_id_equal(&c->peer, &pong->sender))
+            memcmp(s->tx + 1, pong->tx + 1, DISCO_TX_LEN - 1) != 0)
             continue;
         s->paths[at].has_pong = true;
         s->paths[at].is_secondary = pong->is_secondary;
