@@ -112,8 +112,9 @@ static void send_reset(struct quic *q, const struct quic_datagram *d,
         quic_count_limit(q);
         return;
     }
-    if (noise_len + sizeof(token) >= d->len)
-        noise_len = d->len - 1 - sizeof(token);
+    /* The datagram may itself be a reset. The shortest response ends the exchange at once. */
+    if (d->len <= sizeof(out))
+        noise_len = NGTCP2_MIN_STATELESS_RESET_RANDLEN;
     ngtcp2_cid_init(&cid, vc->dcid, vc->dcidlen);
     if (ngtcp2_crypto_generate_stateless_reset_token(
             token, q->reset_secret, sizeof(q->reset_secret), &cid) != 0)

@@ -29,13 +29,13 @@ enum probe_kind {
 };
 
 struct suspect_path {
-    struct list node;
+    struct list node, of_peer;
     struct node_id peer;
     struct addr ip; /* with port 0 */
     uint8_t tx[DISCO_TX_LEN];
     unsigned single_pongs;  /* at most one for each round */
     unsigned silent_rounds; /* since the latest pong */
-    uint64_t due_ms, pause_ms;
+    uint64_t suspected_ms, due_ms, pause_ms;
 };
 
 struct segmentation {
@@ -47,6 +47,7 @@ struct segmentation {
 
     pthread_mutex_t lock; /* guards the rest */
     struct list paths;
+    struct list by_peer[UINT8_MAX + 1]; /* by the first byte of the id */
     atomic_size_t
         len; /* a healthy endpoint reads only this, without the lock */
 };
@@ -78,8 +79,8 @@ static bool uses_path(const struct conn *c, const struct suspect_path *p)
 /* Locked. */
 static bool has_path(const struct segmentation *s, const struct conn *c)
 {
-    LIST_FOREACH (it, tmp, &s->paths)
-        if (uses_path(c, LIST_ENTRY(it, struct suspect_path, node)))
+    LIST_FOREACH (it, tmp, &s->by_peer[c->peer.b[0]])
+        if (uses_path(c, LIST_ENTRY(it, struct suspect_path, of_peer)))
             return true;
     return false;
 }
@@ -91,10 +92,13 @@ static void add_path(struct segmentation *s, const struct conn *c)
 
     if (p == NULL)
         return;
-    *p = (struct suspect_path){
-        .peer = c->peer, .ip = remote_ip(c), .pause_ms = ROUND_MS};
+    *p = (struct suspect_path){.peer = c->peer,
+                               .ip = remote_ip(c),
+                               .suspected_ms = loop_now_ms(c->q->loop),
+                               .pause_ms = ROUND_MS};
     rng_bytes(p->tx, sizeof p->tx);
     list_push_back(&s->paths, &p->node);
+    list_push_back(&s->by_peer[p->peer.b[0]], &p->of_peer);
     s->len++;
     s->has_new_path = true;
 }
@@ -103,6 +107,7 @@ static void add_path(struct segmentation *s, const struct conn *c)
 static void forget_path(struct segmentation *s, struct suspect_path *p)
 {
     list_remove(&p->node);
+    list_remove(&p->of_peer);
     s->len--;
     free(p);
 }
@@ -173,6 +178,17 @@ static bool find_remote(const struct quic *q, const struct suspect_path *p,
     return false;
 }
 
+/* A live peer acknowledges the single packets. Without that, pings would remain unanswered too. */
+static bool has_responded(const struct quic *q, const struct suspect_path *p)
+{
+    const struct conn *c = NULL;
+
+    while ((c = quic_next_conn_of(q, &p->peer, c)) != NULL)
+        if (uses_path(c, p) && conn_heard_ms(c) >= p->suspected_ms)
+            return true;
+    return false;
+}
+
 /* The single ping goes last, so that a full queue does not favour it. */
 static void send_round(struct quic *q, struct suspect_path *p)
 {
@@ -183,7 +199,7 @@ static void send_round(struct quic *q, struct suspect_path *p)
                         .segment = DISCO_PADDED_LEN,
                         .remote = &remote};
 
-    if (!find_remote(q, p, &remote))
+    if (!has_responded(q, p) || !find_remote(q, p, &remote))
         return;
     for (size_t kind = 0; kind < PROBE_KINDS; kind++) {
         p->tx[0] = (uint8_t)kind;
@@ -251,8 +267,8 @@ static void count_single_pong(struct segmentation *s, struct suspect_path *p)
 void segmentation_pong(struct segmentation *s, const struct disco_msg *pong)
 {
     pthread_mutex_lock(&s->lock);
-    LIST_FOREACH (it, tmp, &s->paths) {
-        struct suspect_path *p = LIST_ENTRY(it, struct suspect_path, node);
+    LIST_FOREACH (it, tmp, &s->by_peer[pong->sender.b[0]]) {
+        struct suspect_path *p = LIST_ENTRY(it, struct suspect_path, of_peer);
 
         if (!node_id_equal(&p->peer, &pong->sender) ||
             memcmp(p->tx + 1, pong->tx + 1, DISCO_TX_LEN - 1) != 0)
@@ -271,9 +287,9 @@ bool segmentation_is_faulty(const struct quic *q, const struct node_id *peer)
     bool is_faulty = false;
 
     pthread_mutex_lock(&s->lock);
-    LIST_FOREACH (it, tmp, &s->paths) {
+    LIST_FOREACH (it, tmp, &s->by_peer[peer->b[0]]) {
         const struct suspect_path *p =
-            LIST_ENTRY(it, struct suspect_path, node);
+            LIST_ENTRY(it, struct suspect_path, of_peer);
 
         is_faulty |= is_proven(p) && node_id_equal(&p->peer, peer);
     }
@@ -295,6 +311,8 @@ struct segmentation *segmentation_new(struct quic *parent)
     s->parent = parent;
     pthread_mutex_init(&s->lock, NULL);
     list_init(&s->paths);
+    for (size_t i = 0; i <= UINT8_MAX; i++)
+        list_init(&s->by_peer[i]);
     return s;
 }
 
