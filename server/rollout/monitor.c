@@ -16,6 +16,8 @@
 
 /* In this time after its start, a node receives the reports about earlier rollouts. */
 #define CATCH_UP_MS 5000
+/* See rollout_monitor_is_resting(). */
+#define REST_PER_MEMBER_MS UINT64_C(20)
 
 /* What was last reported about a rollout. */
 struct known_rollout {
@@ -38,6 +40,7 @@ struct rollout_monitor {
     /* What the node finds at its start is no news. */
     bool has_checked_images, has_checked_configs;
     uint64_t observed_ms; /* when the reports were first current; 0: never */
+    uint64_t checked_ms;  /* the latest check of the images */
 };
 
 /* NULL: out of memory. */
@@ -191,6 +194,7 @@ void rollout_monitor_check_images(struct rollout_monitor *m)
         rollout_status_clear(&s);
     }
     m->has_checked_images = true;
+    m->checked_ms = loop_now_ms(node_kv_loop(r->cfg.kv));
 }
 
 bool rollout_monitor_is_outdated(struct rollout_monitor *m)
@@ -222,6 +226,16 @@ bool rollout_monitor_awaits_reports(const struct rollout_monitor *m)
         if (*m->at[i].version != '\0' && !m->at[i].has_ended)
             return true;
     return false;
+}
+
+bool rollout_monitor_is_resting(const struct rollout_monitor *m)
+{
+    const struct node *n = m->rollouts->cfg.node;
+
+    return n->cluster.now != NULL && !rollout_monitor_awaits_reports(m) &&
+           loop_now_ms(n->loop) <
+               m->checked_ms +
+                   REST_PER_MEMBER_MS * members_len(n->cluster.now->members);
 }
 
 /* ---- configurations -------------------------------------------------------*/

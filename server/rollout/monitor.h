@@ -28,6 +28,9 @@ void rollout_monitor_note_gap(struct rollout_monitor *m);
 
 /* Has the rollout of an image started, and not been seen to end? */
 bool rollout_monitor_awaits_reports(const struct rollout_monitor *m);
+/* May a periodic check be omitted? A check visits every member, so once all rollouts have ended,
+ * the pause between checks grows with the cluster. */
+bool rollout_monitor_is_resting(const struct rollout_monitor *m);
 
 /* The rule of an image, or the stages of a configuration, at the latest check. */
 struct rollout_summary {

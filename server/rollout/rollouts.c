@@ -71,7 +71,8 @@ void rollouts_tick(struct rollouts *r, bool has_listeners)
     if (has_listeners && (rollout_monitor_awaits_reports(r->monitor) ||
                           rollout_monitor_is_outdated(r->monitor)))
         rollouts_refresh(r, check_images, r);
-    else if (has_listeners || hosts_knows_fleet(r->cfg.hosts) ||
+    else if (((has_listeners || hosts_knows_fleet(r->cfg.hosts)) &&
+              !rollout_monitor_is_resting(r->monitor)) ||
              rollout_monitor_is_outdated(r->monitor))
         rollout_monitor_check_images(r->monitor);
     if (!has_listeners && !host_reports_are_current(r->cfg.reports))
