@@ -38,6 +38,9 @@
 #define PULL_WAIT_MS 1500
 /* A starting node sees no better collector than itself, until its peers connect. */
 #define TAKEOVER_MS 2000
+/* See awaits_leader(). */
+#define LEADER_WAIT_PER_MEMBER_MS UINT64_C(100)
+#define LEADER_WAIT_MAX_MS 30000
 /* A set can arrive before the member record of its node. */
 #define NON_MEMBER_MS 60000
 #define RUN_MARGIN_MS 1000
@@ -88,6 +91,7 @@ struct host_reports {
     size_t pushes;        /* running */
     bool has_restarted;   /* members may know an earlier run */
     uint64_t takeover_ms; /* from then on, it may collect without leading */
+    uint64_t opened_ms;
     bool is_pulling;
     uint64_t pulled_ms; /* when the latest pull succeeded; 0: none has */
     struct list waits, watchers;
@@ -589,6 +593,23 @@ static void push_to_members(struct host_reports *k)
             push_if_due(k, ensure_peer(k, &m->id), gap_ms);
 }
 
+/* A restarted consumer reaches the voters before it knows their leader. A push to another voter
+ * costs two further handshakes, because the leader then returns the set to the consumer. */
+static bool awaits_leader(const struct host_reports *k)
+{
+    const struct node *n = k->node;
+    struct consensus_info info;
+
+    if (!k->has_restarted || !node_is_consumer(n, &n->key.id))
+        return false;
+    consensus_get_info(node_kv_consensus(k->kv), &info);
+    return !info.has_leader &&
+           now_ms(k) - k->opened_ms <
+               min_u64(LEADER_WAIT_PER_MEMBER_MS *
+                           members_len(n->cluster.now->members),
+                       LEADER_WAIT_MAX_MS);
+}
+
 static void push_changes(struct timer *t, void *arg)
 {
     struct host_reports *k = arg;
@@ -601,6 +622,8 @@ static void push_changes(struct timer *t, void *arg)
         return;
     }
     k->takeover_ms = now_ms(k) + TAKEOVER_MS;
+    if (collector == NULL || awaits_leader(k))
+        return;
     p = ensure_peer(k, collector);
     push_if_due(k, p, GAP_MS);
     if (p != NULL && p->failures > 1)
@@ -781,6 +804,7 @@ enum err host_reports_new(struct node *n, struct node_kv *kv,
         return ERR_NOMEM;
     *k = (struct host_reports){.node = n,
                                .kv = kv,
+                               .opened_ms = loop_now_ms(n->loop),
                                .has_restarted = n->cluster.now != NULL,
                                .takeover_ms =
                                    loop_now_ms(n->loop) + TAKEOVER_MS};
