@@ -426,6 +426,11 @@ static void fill_settings(struct conn *c, const ngtcp2_path *path,
     ngtcp2_settings_default(s);
     s->initial_ts = conn_clock(c, clock_mono_ns());
     s->initial_rtt = INITIAL_RTT_NS;
+    /* ngtcp2 adds an acknowledgement to a packet only once it is due, so a delayed one follows each
+     * response in a datagram of its own. A server does not know the protocol yet, but it mostly
+     * sends bulk data rather than receiving it. */
+    if (!find_protocol(c)->is_bulk)
+        s->ack_thresh = 1;
     s->cc_algo = choose_cc(c, path);
     c->uses_bbr = s->cc_algo == NGTCP2_CC_ALGO_BBR;
     s->handshake_timeout =
