@@ -3,8 +3,8 @@
  *
  * A path is a peer at one IP address. It becomes suspect when a connection stalls after a segmented
  * send, or loses half of such packets. Single packets are used from then on, because they only cost
- * CPU time. Loss and an offline peer look the same so far, so the loop tests the path with rounds of
- * equal DISCO pings, segmented and single:
+ * CPU time. Ordinary loss looks the same so far, so once the peer responds, the loop tests the path with
+ * rounds of equal DISCO pings, segmented and single:
  *
  *     a pong for any segmented ping        the path works, and is forgotten
  *     many pongs, all for single pings     the path is faulty; the rounds continue with backoff

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "quic/conn_int.h"
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
 #include "quic_pair.h"
@@ -358,6 +359,51 @@ TEST(endpoint, strangers_are_answered_at_a_limited_rate)
     }
     CHECK(stats_of(&p->b).stateless_resets_sent < 500);
     CHECK(stats_of(&p->b).limits_hit > 4000);
+    pair_free(p);
+}
+
+TEST(endpoint, the_shortest_reset_ends_an_idle_connection)
+{
+    struct pair *p = pair_new();
+
+    one_transfer(p->loop, &p->a, &p->b);
+    RUN_UNTIL(p->loop, !conn_is_cut(p->a.c, 0) && !conn_is_cut(p->b.c, 0));
+    conn_drop(p->b.c, &(struct conn_end){.err = ERR_CLOSED});
+    conn_set_probe(p->a.c, 1);
+    RUN_UNTIL(p->loop, p->a.conns_closed == 1);
+    CHECK_ERR(p->a.end.err, ERR_RESET);
+    pair_free(p);
+}
+
+TEST(endpoint, a_reset_is_answered_at_most_once)
+{
+    struct pair *p = pair_new();
+    uint8_t bytes[100] = {0x40};
+    uint64_t dropped = stats_of(&p->b).datagrams_dropped;
+
+    CHECK_OK(quic_send(p->a.q, p->a.q->sockets[0],
+                       &(struct udp_out){.bytes = bytes,
+                                         .len = sizeof bytes,
+                                         .segment = sizeof bytes,
+                                         .remote = &p->b.addr}));
+    RUN_UNTIL(p->loop, stats_of(&p->b).datagrams_dropped >= dropped + 2);
+    CHECK_EQ_U64(stats_of(&p->a).stateless_resets_sent, 1);
+    CHECK_EQ_U64(stats_of(&p->b).stateless_resets_sent, 1);
+    pair_free(p);
+}
+
+TEST(endpoint, connections_are_found_by_their_peer_until_they_end)
+{
+    struct pair *p = pair_new();
+    struct node_id similar = p->b.key.id;
+
+    similar.b[1] ^= 1;
+    CHECK(quic_next_conn_of(p->a.q, &p->b.key.id, NULL) == p->a.c);
+    CHECK(quic_next_conn_of(p->a.q, &p->b.key.id, p->a.c) == NULL);
+    CHECK(quic_next_conn_of(p->a.q, &similar, NULL) == NULL);
+    conn_close(p->a.c, 0, "");
+    RUN_UNTIL(p->loop, p->a.conns_closed == 1);
+    CHECK(list_is_empty(&p->a.q->by_peer[similar.b[0]]));
     pair_free(p);
 }
 
