@@ -507,18 +507,46 @@ static size_t count_slots(const struct quic *q, uint64_t now_ms)
     return count;
 }
 
+/* Has the peer deferred this handshake with a Retry? It is then reachable, but busy. */
+static bool is_deferred(const struct candidate *k)
+{
+    return k->c != NULL && ngtcp2_conn_after_retry(k->c->ng);
+}
+
+/* A busy peer admits few handshakes, so the protocols of one node take turns. */
+static bool has_deferred_sibling(const struct attempt *a)
+{
+    LIST_FOREACH (it, tmp, &a->q->attempts) {
+        const struct attempt *other = LIST_ENTRY(it, struct attempt, node);
+
+        if (a->is_blind || !node_id_equal(&other->peer, &a->peer))
+            continue;
+        for (size_t i = 0; i < other->len; i++)
+            if (is_deferred(&other->candidates[i]))
+                return true;
+    }
+    return false;
+}
+
 /* May the attempt start handshakes? If not, it backs off. No dial starves: each proceeds once
  * half of its time has passed. */
 static bool take_slot(struct attempt *a, uint64_t now_ms)
 {
     uint64_t latest_ms;
+    bool is_peer_busy;
+    size_t limit;
 
     if (a->admitted_ms != 0)
         return true;
     latest_ms = a->begun_ms + (dial_first_deadline(a) - a->begun_ms) / 2;
+    limit = overload_dial_limit(a->q, &a->peer, a->alpn, a->has_pong);
+    is_peer_busy = limit != SIZE_MAX && has_deferred_sibling(a);
+    /* The wait for its turn must not count as silence of the direct addresses. */
+    if (is_peer_busy)
+        a->busy_until_ms = max_u64(a->busy_until_ms,
+                                   now_ms + SLOT_WAIT_MAX_MS + DETOUR_WAIT_MS);
     if (now_ms >= latest_ms ||
-        count_slots(a->q, now_ms) <
-            overload_dial_limit(a->q, &a->peer, a->alpn, a->has_pong)) {
+        (!is_peer_busy && count_slots(a->q, now_ms) < limit)) {
         a->admitted_ms = now_ms;
         return true;
     }
@@ -566,9 +594,15 @@ static void note_packets(struct attempt *a)
 {
     const struct conn *c = NULL;
 
-    for (size_t i = 0; i < a->len; i++)
-        if (a->candidates[i].c != NULL)
-            note_packets_of(a, a->candidates[i].c);
+    for (size_t i = 0; i < a->len; i++) {
+        const struct candidate *k = &a->candidates[i];
+
+        if (k->c != NULL)
+            note_packets_of(a, k->c);
+        if (is_deferred(k))
+            a->busy_until_ms = max_u64(
+                a->busy_until_ms, k->tried_ms + a->q->cfg.handshake_timeout_ms);
+    }
     while ((c = quic_next_conn_of(a->q, &a->peer, c)) != NULL)
         note_packets_of(a, c);
 }

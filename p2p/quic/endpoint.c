@@ -841,8 +841,12 @@ void quic_detour_received(struct quic *q, const struct addr *from,
                               .remote = *from,
                               .now_ns = clock_mono_ns()};
 
-    if (!q->closing)
-        quic_dispatch(q, &d);
+    if (q->closing)
+        return;
+    /* A circuit must not bypass the pacing of handshakes. */
+    for (size_t i = 0; i < q->sockets_len; i++)
+        d.queued_ms = max_u64(d.queued_ms, udp_held_ms(q->sockets[i]));
+    quic_dispatch(q, &d);
 }
 
 void quic_call_me(struct quic *q, const struct node_id *peer,

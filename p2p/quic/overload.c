@@ -93,6 +93,8 @@ bool overload_admits(struct quic *q, const struct quic_datagram *d)
     for (size_t i = 0; i < q->preferred_len; i++)
         if (addr_equal(&q->preferred[i].addr, &d->remote))
             return rate_take(&q->preferred[i].handshakes, per_s, d->now_ns);
+    if (d->queued_ms > OVERLOAD_HANDSHAKE_MS)
+        return false;
     if (d->queued_ms > OVERLOAD_BACKGROUND_MS)
         per_s /= 4;
     return rate_take(&q->handshakes, per_s, d->now_ns);

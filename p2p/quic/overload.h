@@ -6,6 +6,7 @@
  * protocols, and then the handshakes that have not begun. QUIC responds to the loss with backoff.
  *
  * Long before that, it paces incoming handshakes, so that established connections stay responsive.
+ * It defers the others with a Retry, on which a client waits instead of trying a circuit.
  *
  * A node whose socket has a backlog, or whose loop runs late, is *behind* (quic_is_behind()). It
  * extends its timeouts and starts fewer handshakes, as in Lifeguard (Dadgar et al., 2018).

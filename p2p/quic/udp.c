@@ -90,6 +90,7 @@ struct udp {
     size_t buffer;       /* as requested */
     struct defer resume; /* pending while runs are held */
     unsigned delivered;  /* runs in this wake-up */
+    uint64_t yielded_ms; /* the end of the previous turn of held runs */
     bool closing;
     udp_closed_fn *closed;
     void *closed_arg;
@@ -103,7 +104,9 @@ struct held_run {
 };
 
 #define TURN_RUNS (QUIC_RX_CALLS * QUIC_RX_MSGS)
-#define SORT_CALLS 256 /* replaces QUIC_RX_CALLS while runs are held */
+#define TURN_MAX_MS 250  /* see give_held_runs() */
+#define LONG_HEADER 0x80 /* in the first byte of a handshake packet */
+#define SORT_CALLS 256   /* replaces QUIC_RX_CALLS while runs are held */
 
 static void watch(struct udp *u);
 
@@ -128,6 +131,8 @@ static void hold_run(struct udp *u, const struct udp_run *run)
         .arrived_ms = sub_or_zero(clock_mono_ms(),
                                   max_u64(run->queued_ms, run->delay_ms))};
     h->run.bytes = memcpy(h->bytes, run->bytes, run->len);
+    if (u->held_bytes == 0)
+        u->yielded_ms = clock_mono_ms();
     list_push_back(&u->held, &h->node);
     u->held_bytes += size;
 }
@@ -145,16 +150,48 @@ static void give_held_run(struct udp *u)
     free(h);
 }
 
+/* The backlog gets as much time as the rest of the loop has just taken. With a fixed number of runs,
+ * timers and tunnels would starve it, and would retransmit what it has acknowledged long ago. */
+static void give_held_runs(struct udp *u)
+{
+    uint64_t now_ms = clock_mono_ms();
+    uint64_t end_ms = now_ms + min_u64(now_ms - u->yielded_ms, TURN_MAX_MS);
+
+    for (int i = 0;
+         u->held_bytes > 0 && (i < TURN_RUNS || clock_mono_ms() < end_ms); i++)
+        give_held_run(u);
+    u->yielded_ms = clock_mono_ms();
+}
+
+uint64_t udp_held_ms(const struct udp *u)
+{
+    return u->held_bytes > 0
+               ? clock_mono_ms() -
+                     LIST_ENTRY(u->held.next, struct held_run, node)->arrived_ms
+               : 0;
+}
+
+/* A handshake is admitted or deferred at once, according to the backlog that it overtakes. A client
+ * without any response would take this node for unreachable. */
+static void give_handshake(struct udp *u, struct udp_run run)
+{
+    run.queued_ms = max_u64(run.queued_ms, udp_held_ms(u));
+    if (!u->closing)
+        u->ev.received(u, &run, u->ev.arg);
+}
+
 static void sort_run(const struct udp_run *run, void *arg)
 {
     struct udp *u = arg;
 
-    if ((u->held_bytes > 0 || run->queued_ms > OVERLOAD_PACE_MS) &&
-        u->ev.is_urgent != NULL && u->ev.is_urgent(NULL, u->ev.arg) &&
-        !u->ev.is_urgent(&run->remote, u->ev.arg))
-        hold_run(u, run);
-    else
+    if ((u->held_bytes == 0 && run->queued_ms <= OVERLOAD_PACE_MS) ||
+        u->ev.is_urgent == NULL || !u->ev.is_urgent(NULL, u->ev.arg) ||
+        u->ev.is_urgent(&run->remote, u->ev.arg))
         give_run(u, run);
+    else if (run->len > 0 && (run->bytes[0] & LONG_HEADER) != 0)
+        give_handshake(u, *run);
+    else
+        hold_run(u, run);
 }
 
 static void receive_some(struct udp *u)
@@ -166,8 +203,8 @@ static void receive_some(struct udp *u)
                     i < (u->held_bytes > 0 ? SORT_CALLS : QUIC_RX_CALLS);
          i++)
         has_more = udp_io_receive(&u->io, sort_run, u);
-    for (int i = 0; i < TURN_RUNS && u->held_bytes > 0; i++)
-        give_held_run(u);
+    if (u->held_bytes > 0)
+        give_held_runs(u);
     if (u->closing)
         return;
     if (u->held_bytes > 0)

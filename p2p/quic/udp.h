@@ -40,10 +40,14 @@ struct udp_events {
     void (*drained)(struct udp *u, void *arg);
     /* A send that had to wait is done; sending may go on. */
     void (*writable)(struct udp *u, void *arg);
-    /* May runs from `remote` overtake a backlog? With NULL for `remote`: may any? Optional. */
+    /* May runs from `remote` overtake a backlog? With NULL for `remote`: may any? If so, handshake
+     * packets overtake it too. Optional. */
     bool (*is_urgent)(const struct addr *remote, void *arg);
     void *arg;
 };
+
+/* How long the oldest run has waited that urgent runs may overtake; 0 if there is none. */
+uint64_t udp_held_ms(const struct udp *u);
 
 /* Bind a socket and start receiving. `buffer` is the size asked for both
  * socket buffers; what the kernel grants less is logged.

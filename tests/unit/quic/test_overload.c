@@ -237,6 +237,134 @@ TEST(overload, an_urgent_datagram_overtakes_a_backlog_that_keeps_its_order)
     loop_free(l);
 }
 
+struct admitting_reader {
+    unsigned others, others_before_handshake;
+    uint64_t queued_ms; /* of the handshake */
+};
+
+static bool has_urgent_peers(const struct addr *remote, void *arg)
+{
+    return remote == NULL;
+}
+
+static void on_admitted(struct udp *u, const struct udp_run *run, void *arg)
+{
+    struct admitting_reader *r = arg;
+
+    if (run->bytes[0] != 0) {
+        r->others_before_handshake = r->others;
+        r->queued_ms = run->queued_ms;
+    } else if (r->others++ == 0) {
+        skipped_ms += OVERLOAD_BACKLOG_MS;
+    }
+}
+
+TEST(overload, a_handshake_overtakes_a_backlog_and_is_paced_by_it)
+{
+    struct admitting_reader r = {.others_before_handshake = SENT};
+    const struct udp_events ev = {.received = on_admitted,
+                                  .drained = ignore_event,
+                                  .writable = ignore_event,
+                                  .is_urgent = has_urgent_peers,
+                                  .arg = &r};
+    bool is_closed = false;
+    struct addr at;
+    struct loop *l;
+    struct udp *u;
+
+    CHECK_OK(loop_new(&l));
+    CHECK_OK(addr_parse("127.0.0.1:0", &at, NULL));
+    CHECK_OK(udp_open(l, &at, 1 << 20, &ev, &u, NULL));
+    for (unsigned i = 0; i <= SENT; i++)
+        CHECK_OK(udp_send(
+            u, &(struct udp_out){.bytes = &(uint8_t){i == SENT ? 0xc0 : 0},
+                                 .len = 1,
+                                 .segment = 1,
+                                 .remote = udp_bound(u)}));
+    RUN_UNTIL(l, r.others == SENT);
+    CHECK(r.others_before_handshake < SENT / 2);
+    CHECK(r.queued_ms >= OVERLOAD_BACKLOG_MS);
+    CHECK_EQ_U64(udp_held_ms(u), 0);
+    skipped_ms = 0;
+    udp_close(u, peer_on_gone, &is_closed);
+    RUN_UNTIL(l, is_closed);
+    loop_free(l);
+}
+
+static uint64_t held_ms; /* added to the backlog that a circuit overtakes */
+
+__typeof__(udp_held_ms) __wrap_udp_held_ms, __real_udp_held_ms;
+
+uint64_t __wrap_udp_held_ms(const struct udp *u)
+{
+    return __real_udp_held_ms(u) + held_ms;
+}
+
+/* One direction of a circuit. It delivers from the loop, and drops what does not fit. */
+struct test_circuit {
+    struct defer defer;
+    struct quic *to;
+    struct addr addr;
+    uint8_t bytes[8][1500];
+    size_t lens[8], len;
+};
+
+static void deliver_datagrams(struct defer *d)
+{
+    struct test_circuit *t = LIST_ENTRY(d, struct test_circuit, defer);
+
+    for (size_t i = 0; i < t->len; i++)
+        quic_detour_received(t->to, &t->addr, t->bytes[i], t->lens[i]);
+    t->len = 0;
+}
+
+static void queue_datagram(const struct addr *to, const uint8_t *datagram,
+                           size_t len, void *arg)
+{
+    struct test_circuit *t = arg;
+
+    if (t->to == NULL || t->len == sizeof t->lens / sizeof *t->lens ||
+        len > sizeof *t->bytes)
+        return;
+    t->addr = *to;
+    memcpy(t->bytes[t->len], datagram, len);
+    t->lens[t->len++] = len;
+    loop_defer(t->to->loop, &t->defer);
+}
+
+TEST(overload, dials_through_a_circuit_take_turns_at_a_busy_peer)
+{
+    struct pair *p = pair_new();
+    struct test_circuit ends[2] = {{.to = p->a.q}, {.to = p->b.q}};
+    const struct quic_stats *busy = &p->b.q->stats;
+    struct addr circuit;
+
+    for (size_t i = 0; i < 2; i++) {
+        ends[i].defer.fn = deliver_datagrams;
+        quic_set_detour(
+            ends[1 - i].to,
+            &(struct quic_detour){.send = queue_datagram, .arg = &ends[i]});
+    }
+    quic_detour_addr((uint8_t[QUIC_DETOUR_ID]){1}, QUIC_BY_HTTPS, &circuit);
+    p->a.q->cfg.handshake_timeout_ms = 600000;
+    held_ms = OVERLOAD_HANDSHAKE_MS + 1;
+    for (uint64_t dials = 1; dials <= 2; dials++) {
+        CHECK_OK(quic_dial_fresh(p->a.q, &p->b.key.id, &circuit, 1, PAIR_ALPN,
+                                 600000, peer_on_dialled, &p->a, NULL));
+        RUN_UNTIL(p->loop, busy->limits_hit >= dials || p->b.accepted > 1);
+        CHECK_EQ_U64(p->b.accepted, 1);
+        CHECK_EQ_U64(p->a.q->conns_len, 2); /* one is the pair's */
+    }
+    held_ms = 0;
+    RUN_UNTIL(p->loop, p->b.accepted == 3);
+    CHECK_EQ_U64(p->a.q->stats.handshakes_failed, 0);
+    for (size_t i = 0; i < 2; i++) {
+        ends[i].to = NULL;
+        loop_defer_cancel(&ends[i].defer);
+    }
+    pair_free(p);
+}
+
 TEST(overload, probes_back_off_while_the_peer_is_silent_or_slow)
 {
     unsigned probes = 0;
