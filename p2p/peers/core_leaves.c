@@ -235,7 +235,7 @@ bool core_passes_record(const struct core *c, const struct core_conn *conn,
     if (key->kind == RECORD_FLOWS)
         return core_requests_flows(c, conn);
     if ((conn->capabilities & NODE_CAP_FLEET) != 0 ||
-        !core_is_leaf(c, &conn->peer->p.id))
+        !(conn->peer->is_own_leaf || core_is_leaf(c, &conn->peer->p.id)))
         return true;
     if (key->kind == RECORD_LEAVES)
         return (conn->capabilities & NODE_CAP_LEAF_LISTS) != 0;

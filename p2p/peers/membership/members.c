@@ -887,21 +887,22 @@ const struct hash *members_fingerprint(const struct members *m)
     return &m->sum;
 }
 
-static int by_id(const void *a, const void *b)
+/* The first byte decides most comparisons of a search. */
+static int compare_id_to_member(const void *key, const void *member)
 {
-    const struct cluster_member *x = a, *y = b;
+    const struct node_id *a = key;
+    const struct node_id *b = &((const struct cluster_member *)member)->id;
 
-    return node_id_compare(&x->id, &y->id);
+    return a->b[0] != b->b[0] ? a->b[0] - b->b[0] : node_id_compare(a, b);
 }
 
 const struct cluster_member *members_get(const struct members *m,
                                          const struct node_id *id)
 {
-    const struct cluster_member key = {.id = *id};
-
     if (m->list_len == 0)
         return NULL;
-    return bsearch(&key, m->list, m->list_len, sizeof key, by_id);
+    return bsearch(id, m->list, m->list_len, sizeof *m->list,
+                   compare_id_to_member);
 }
 
 bool members_has(const struct members *m, const struct node_id *id)
