@@ -126,6 +126,8 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
+            # A full member needs 1m for each node of the cluster, and at least
+            # 100m: request 250m for 250 nodes. Transfers need more.
             requests: {cpu: 100m, memory: 128Mi}
             limits: {memory: 1Gi}
           securityContext:
