@@ -64,7 +64,8 @@ async function get({ node, ids }, request) {
   const response = await fetch(node.url(path), { headers: { authorization: `Bearer ${node.ownerToken()}` } });
   if (response.headers.get('content-type')?.startsWith('text/event-stream')) {
     await sleep(STREAM_MS);
-    return response.body.cancel();
+    await response.body.cancel();
+    return;
   }
   const text = await response.text();
   assert.ok(response.ok || response.status === STATUSES[request], `GET ${path}: ${response.status} ${text.slice(0, 500)}`);
