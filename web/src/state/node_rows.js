@@ -20,7 +20,7 @@ const isInCluster = () => clusterState.value === 'member' || clusterState.value 
 
 // ---- drains -----------------------------------------------------------------
 
-/** @type {Signal<Map<string, Rest.Drain>>} of draining members, and of the member whose details are open */
+/** @type {Signal<Map<string, Rest.Drain>>} of draining members, and of an offline member whose details are open */
 const drains = signal(new Map());
 /** Members that this page is removing; a request about one of them could fail. */
 export const departing = new Set();
@@ -43,9 +43,10 @@ let reading = Promise.resolve();
 /** Resolves when the requests of the latest poll have ended. */
 export const awaitDrainPoll = () => reading;
 
+/** A report checks everything that the member holds, so it is not read for a member that is known not to drain. */
 async function readDrains() {
   const wanted = (isInCluster() && !whyNotForAll('images:read') && machines.value || [])
-    .filter(({ id, state }) => !departing.has(id) && (state === 'draining' || id === idOn('nodes')));
+    .filter(({ id, state }) => !departing.has(id) && (state === 'draining' || (state !== 'online' && id === idOn('nodes'))));
   // Other parts of the page report a node that does not respond.
   const requests = Promise.all(wanted.map(({ id }) => hint(readDrain(id))));
   reading = requests;
