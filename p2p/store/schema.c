@@ -359,6 +359,9 @@ static void add_optional_indexes(struct db *db)
         /* Otherwise each search for a delta base reads the notes of all cached files. */
         "CREATE INDEX IF NOT EXISTS meta_seen_by_hash "
         "ON meta (substr(value, 1, 32)) WHERE " NAMED_IS_SEEN,
+        /* Otherwise that search reads all blobs to find the large ones. */
+        "CREATE INDEX IF NOT EXISTS blobs_large "
+        "ON blobs (size) WHERE " NAMED_IS_LARGE,
     };
 
     for (size_t i = 0; i < sizeof indexes / sizeof *indexes; i++)

@@ -21,6 +21,9 @@
  * condition of the index meta_seen_by_hash, so its text must not change. */
 #define NAMED_IS_SEEN "substr(name, 1, 5) = 'seen:' AND instr(name, '/') = 0"
 
+/* Can this blob be a delta base? This is likewise the condition of the index blobs_large. */
+#define NAMED_IS_LARGE "size > 262144"
+
 #define NAMED_REQUESTED_NAME                                                   \
     "iif(b.owner = 3, nullif(" NAMED_REQUEST ", ''), NULL)"
 

@@ -10,6 +10,10 @@
 
 #define SAMPLES 16 /* children that are looked up in each collection */
 
+/* If the store has fewer large blobs, they are looked up in a collection instead of reading its files. */
+#define FEW_LARGE "500"
+_Static_assert(PREDECESSOR_MIN_BYTES == 262144, "see NAMED_IS_LARGE");
+
 /* The parameters of both queries: ?1 hash, ?2 name, ?3 tag, ?4 PREDECESSOR_MIN_BYTES. */
 #define NAMESAKES                                                              \
     "own(name) AS (SELECT ?2 UNION SELECT name FROM names WHERE hash = ?1 "    \
@@ -39,6 +43,8 @@
     "WHERE at + 32 < length(?6)), versions AS MATERIALIZED "                   \
     "(SELECT hash FROM places CROSS JOIN blobs ON hash = substr(?6, at, 32) "  \
     "WHERE state > 0), "                                                       \
+    "large AS MATERIALIZED (SELECT hash FROM blobs "                           \
+    "WHERE " NAMED_IS_LARGE " LIMIT " FEW_LARGE "), "                          \
     "best AS MATERIALIZED (SELECT b.hash, b.added_ms, "                        \
     "b.hash IN namesakes OR ifnull(f.name IN own, 0) AS is_namesake, "         \
     "(SELECT count(*) FROM samples CROSS JOIN children "                       \
@@ -50,9 +56,12 @@
     "CROSS JOIN blobs b ON b.hash = s.hash" NAMED_JOIN                         \
     "WHERE b.state > 0 AND b.hash <> ?1 "                                      \
     "ORDER BY is_namesake DESC, shared DESC, b.added_ms DESC LIMIT 16) "       \
-    "SELECT hash FROM best b WHERE NOT " NAMED_HAS_CHILDREN " OR EXISTS "      \
+    "SELECT hash FROM best b WHERE NOT " NAMED_HAS_CHILDREN " OR "             \
+    "iif((SELECT count(*) FROM large) < " FEW_LARGE ", EXISTS "                \
+    "(SELECT 1 FROM children WHERE parent = b.hash AND child IN large), "      \
+    "EXISTS "                                                                  \
     "(SELECT 1 FROM children CROSS JOIN blobs c ON c.hash = child "            \
-    "WHERE parent = b.hash AND c.size > ?4) "                                  \
+    "WHERE parent = b.hash AND c.size > ?4)) "                                 \
     "ORDER BY is_namesake DESC, shared DESC, added_ms DESC"
 
 struct older_op {
@@ -112,11 +121,8 @@ static enum err query_collections(struct job *j)
     sqlite3 *sql = NULL;
     enum err e = db_open_reader(j->store->db_file, &sql);
 
-    if (e == ERR_OK) {
-        /* The versions of a folder share most files, whose rows exceed the default cache. */
-        (void)sqlite3_exec(sql, "PRAGMA cache_size = -16384", NULL, NULL, NULL);
+    if (e == ERR_OK)
         e = query_older(to_older(j), sql, OLDER_COLLECTIONS);
-    }
     sqlite3_close(sql);
     return e;
 }

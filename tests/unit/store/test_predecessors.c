@@ -1,6 +1,7 @@
 /* Finding the older versions of a file or a collection. */
 #include "fixture.h"
 
+#include "store/list.h"
 #include "store/named/predecessors.h"
 
 #define LARGE (PREDECESSOR_MIN_BYTES + 1)
@@ -125,5 +126,34 @@ TEST(predecessors, collections_rank_by_name_then_shared_files_then_age)
     want[3] = add_collection(&large[2], 1);
     want[2] = add_collection(&large[3], 1);
     check_older(&of, want, 4);
+    fixture_close(&f);
+}
+
+static enum err add_large_rows(struct db *db, void *arg)
+{
+    for (unsigned i = 0; i < 1000; i++) {
+        struct hash h;
+
+        hash_bytes(&i, sizeof i, &h);
+        CHECK_OK(row_put(db, &h, NULL, &(struct row){.size = LARGE}));
+    }
+    return ERR_OK;
+}
+
+TEST(predecessors, a_collection_is_found_among_many_large_blobs)
+{
+    struct hash files[2], want;
+    struct store_successor of = {
+        .hash.b = {1}, .children = files, .children_len = 1};
+    struct answer a = {0};
+
+    fixture_open(&f);
+    files[0] = add_made(&f, 100, 1);
+    files[1] = add_made(&f, LARGE + 1, 2);
+    add_collection(files, 1);
+    want = add_collection(files, 2);
+    store_step(f.store, STORE_WRITE, add_large_rows, got_done, &a);
+    wait_for(&f, &a);
+    check_older(&of, &want, 1);
     fixture_close(&f);
 }
