@@ -191,3 +191,14 @@ export async function changeEverything(node) {
   await write(node, 'PUT', '/cluster/kv/newest', name);
   await write(node, 'PATCH', '/images/app0/0', { description: name });
 }
+
+/** The running transfer comes last, so that no other one starts. @type {(node: Firnd) => Promise<void>} */
+export async function pauseTransfers(node) {
+  for (const state of ['queued', 'running']) {
+    for (let next = ''; next !== null;) {
+      const page = await node.api('GET', `/transfers?state=${state}&limit=1000`);
+      await repeat(page.items.length, (i) => write(node, 'PATCH', `/transfers/${page.items[i].id}`, { state: 'paused' }));
+      ({ next } = page);
+    }
+  }
+}

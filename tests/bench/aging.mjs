@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { cpuOf } from '../node/lib/fleet.mjs';
 import { scoped } from '../node/lib/scope.mjs';
-import { changeEverything, startAged } from './aged_node.mjs';
+import { changeEverything, pauseTransfers, startAged } from './aged_node.mjs';
 import { EXCEPTIONS, OMITTED, requestsFor, STATUSES } from './aging_requests.mjs';
 import { median, note, table } from './runs.mjs';
 
@@ -24,7 +24,6 @@ const MAX_STALL_MS = 50;
 const POLL_MS = 5;
 const STREAM_MS = 50; // for the first messages of a stream
 const IDLE_MINUTES = 5; // the period of the document sync
-const IDLING = 'idling, per minute';
 
 /** The CPU time of the event loop, which is the main thread. @type {(node: Firnd) => number} */
 const loopMs = ({ pid }) => parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'latin1'), 10) / 1e6;
@@ -90,6 +89,7 @@ async function medianCost(aged, work) {
 
 /** @type {(aged: Aged) => Promise<Cost>} */
 async function idleCost({ node }) {
+  await pauseTransfers(node);
   await settle(node, 2000);
   const { cpu, stall } = await costOf(node, () => sleep(IDLE_MINUTES * 60_000));
   return { cpu: cpu / IDLE_MINUTES, stall };
@@ -124,7 +124,8 @@ export const measureAging = (o) => scoped(async (scope) => {
   };
   for (const request of requestsFor(sizes[0].ids)) await addRow(request, (aged) => medianCost(aged, (it) => get(it, request)));
   for (const word of ['status', 'doctor']) await addRow(`firn ${word}`, (aged) => medianCost(aged, (it) => runCommand(it, word)));
-  await addRow(IDLING, idleCost);
+  await addRow('10 s of a slow download', (aged) => medianCost(aged, () => sleep(10_000)));
+  await addRow('idling, per minute', idleCost);
 
   if (rows.some((row) => verdictOf(row).startsWith('FAILS'))) process.exitCode = 1;
   return [
