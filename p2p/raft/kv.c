@@ -801,6 +801,28 @@ uint64_t kv_saved_revision(const uint8_t *bytes, size_t len)
                : 0;
 }
 
+size_t kv_saved_len(const uint8_t *bytes, size_t len)
+{
+    uint64_t magic, id, counts[3], v[4], results[3 * KV_WINDOW];
+    struct slice skipped;
+    struct cursor in;
+
+    cursor_init(&in, bytes, len);
+    if (!cursor_u64le(&in, &magic) || magic != MAGIC ||
+        !cursor_varints(&in, counts, 3))
+        return len;
+    for (uint64_t i = 0; i < counts[1]; i++)
+        if (!cursor_sized(&in, KV_KEY_MAX, &skipped) ||
+            !cursor_sized(&in, KV_VALUE_MAX, &skipped) ||
+            !cursor_varints(&in, v, 4))
+            return len;
+    for (uint64_t i = 0; i < counts[2]; i++)
+        if (!cursor_u64le(&in, &id) || !cursor_varints(&in, v, 3) ||
+            v[2] > KV_WINDOW || !cursor_varints(&in, results, 3 * (size_t)v[2]))
+            return len;
+    return len - cursor_left(&in);
+}
+
 enum err kv_save(const struct kv *kv, struct buf *out)
 {
     enum err e = buf_add_u64le(out, MAGIC);

@@ -192,3 +192,5 @@ ERR_RESULT enum err kv_save(const struct kv *kv, struct buf *out);
 ERR_RESULT enum err kv_restore(struct kv *kv, const uint8_t *bytes, size_t len);
 /* The revision in the output of kv_save(); 0 if the bytes are malformed. */
 uint64_t kv_saved_revision(const uint8_t *bytes, size_t len);
+/* The length of the output of kv_save() with which the bytes begin; `len` if they are malformed. */
+size_t kv_saved_len(const uint8_t *bytes, size_t len);

@@ -21,7 +21,6 @@
 #include "base/minmax.h"
 #include "base/pages.h"
 #include "base/workers.h"
-#include "crypto/hash.h"
 #include "raft/consumer_keys.h"
 #include "raft/losses.h"
 #include "raft/process_int.h"
@@ -42,7 +41,6 @@
 #define DUMP_PAUSE_MS 5000
 /* How long the final dump waits for pending disk writes. */
 #define LAST_DUMP_MS 4000
-#define READ_BYTES (1u << 20)
 #define EXPIRE_AGAIN_MS 2000
 
 /* A command that is in the log but not yet committed. */
@@ -898,6 +896,8 @@ void process_apply(struct raft_process *proc, uint64_t index,
                  &result) != ERR_OK)
         process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
     proc->applied = index;
+    if (result.status != ERR_PARSE)
+        dump_note_command(&proc->dump, command);
     lineage_add(&proc->lineage,
                 (struct lineage_state){index,
                                        kv_fingerprint(command.ptr, command.len),
@@ -1115,13 +1115,7 @@ static void handle_comparison(struct raft_process *proc, uint64_t number,
         send_verdict(proc, number, verdict);
 }
 
-/* ---- saved state ----------------------------------------------------------
- *
- * The state is the index of the last command, followed by the output of kv_save(). In a snapshot,
- * a hash follows the state (snapshot.h). In the file "state", a hash precedes the state.
- * store/backup.c reads the revision from that file. */
-
-#define STATE_BYTES_MAX (RAFT_MESSAGE_MAX + (1u << 20))
+/* ---- saved state: snapshots (snapshot.h) and the file "state" (dump.h) -----*/
 
 enum err process_save(const struct raft_process *proc, struct buf *out)
 {
@@ -1142,6 +1136,16 @@ static void rebuild_leases(struct raft_process *proc)
             add_lease(proc, e);
 }
 
+static void note_replaced_keys(struct raft_process *proc, uint64_t applied)
+{
+    proc->applied = applied;
+    dump_request_rewrite(&proc->dump);
+    process_restart_lineage(proc);
+    process_trim_tail(proc);
+    rebuild_leases(proc);
+    report_reset(proc);
+}
+
 enum err process_restore(struct raft_process *proc, struct slice bytes)
 {
     struct cursor in;
@@ -1154,14 +1158,9 @@ enum err process_restore(struct raft_process *proc, struct slice bytes)
     if (applied <= proc->applied)
         return ERR_OK;
     e = kv_restore(proc->kv, in.ptr, cursor_left(&in));
-    if (e != ERR_OK)
-        return e;
-    proc->applied = applied;
-    process_restart_lineage(proc);
-    process_trim_tail(proc);
-    rebuild_leases(proc);
-    report_reset(proc);
-    return ERR_OK;
+    if (e == ERR_OK)
+        note_replaced_keys(proc, applied);
+    return e;
 }
 
 static void state_path(const struct raft_process *proc,
@@ -1170,124 +1169,56 @@ static void state_path(const struct raft_process *proc,
     snprintf(out, PATH_MAX + 8, "%s/state", proc->cfg.dir);
 }
 
-/* Read a file of saved keys. `out` stays empty if the file is missing or damaged. */
-static enum err read_state(const char *path, struct buf *out)
-{
-    struct hash h;
-    size_t got;
-    enum err e = ERR_OK;
-    FILE *f;
-
-    f = fopen(path, "re");
-    if (f == NULL)
-        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
-    do {
-        e = buf_reserve(out, READ_BYTES);
-        got = e == ERR_OK ? fread(out->ptr + out->len, 1, READ_BYTES, f) : 0;
-        out->len += got;
-    } while (got == READ_BYTES);
-    if (e == ERR_OK && ferror(f))
-        e = ERR_IO;
-    fclose(f);
-    if (e != ERR_OK)
-        return e;
-    if (out->len > HASH_SIZE)
-        hash_bytes(out->ptr + HASH_SIZE, out->len - HASH_SIZE, &h);
-    if (out->len <= HASH_SIZE || memcmp(h.b, out->ptr, HASH_SIZE) != 0) {
-        log_warn(LOG_CLUSTER, "%s is damaged and is ignored", path);
-        out->len = 0;
-    }
-    return ERR_OK;
-}
-
 uint64_t process_read_revision(const char *path)
 {
-    const size_t head = HASH_SIZE + sizeof(uint64_t);
-    uint64_t revision = 0;
-    struct buf file;
+    struct dump_position at;
 
-    buf_init(&file, STATE_BYTES_MAX);
-    if (read_state(path, &file) == ERR_OK && file.len > head)
-        revision = kv_saved_revision(file.ptr + head, file.len - head);
-    buf_clear(&file);
-    return revision;
-}
-
-enum err process_read_keys(const char *path, struct kv **out)
-{
-    const size_t head = HASH_SIZE + sizeof(uint64_t);
-    struct buf file;
-    enum err e = kv_new(out);
-
-    buf_init(&file, STATE_BYTES_MAX);
-    if (e == ERR_OK)
-        e = read_state(path, &file);
-    if (e == ERR_OK && file.len > head)
-        e = kv_restore(*out, file.ptr + head, file.len - head);
-    buf_clear(&file);
-    return e;
-}
-
-/* Keep the keys of an earlier log for import_old_keys(). */
-static enum err keep_old(struct raft_process *proc, struct slice bytes)
-{
-    enum err e = kv_new(&proc->old);
-
-    if (e == ERR_OK)
-        e = kv_restore(proc->old, bytes.ptr + sizeof(uint64_t),
-                       bytes.len - sizeof(uint64_t));
-    return e;
+    return dump_read(path, NULL, &at) == ERR_OK ? at.revision : 0;
 }
 
 /* Load the file "state". A missing or damaged file is ignored. */
 static enum err load_saved_keys(struct raft_process *proc)
 {
-    struct slice bytes = {0};
     char path[PATH_MAX + 8];
-    struct buf file;
+    struct dump_position at;
+    struct kv *kv;
     enum err e;
 
     state_path(proc, path);
-    buf_init(&file, STATE_BYTES_MAX);
-    e = read_state(path, &file);
-    if (file.len > HASH_SIZE)
-        bytes = process_bytes(file.ptr + HASH_SIZE, file.len - HASH_SIZE);
-    if (e == ERR_OK && bytes.len > sizeof(uint64_t))
-        e = proc->cfg.is_first ? keep_old(proc, bytes)
-                               : process_restore(proc, bytes);
-    else if (e == ERR_OK && proc->cfg.is_first && proc->cfg.first_revision > 0)
-        e = kv_new(&proc->old); /* the revision must jump even without keys */
-    buf_clear(&file);
-    return e;
-}
-
-/* `bytes` begins with space for the hash. */
-static enum err write_state(struct buf *bytes, const char *path)
-{
-    struct hash h;
-
-    hash_bytes(bytes->ptr + HASH_SIZE, bytes->len - HASH_SIZE, &h);
-    memcpy(bytes->ptr, h.b, HASH_SIZE);
-    return buf_save(bytes, path);
+    e = dump_read(path, &kv, &at);
+    if (e != ERR_OK)
+        return e;
+    /* After a recovery, the revision must jump even without keys. */
+    if (proc->cfg.is_first && (at.bytes > 0 || proc->cfg.first_revision > 0)) {
+        proc->old = kv;
+    } else if (at.index > 0) {
+        kv_free(proc->kv);
+        proc->kv = kv;
+        note_replaced_keys(proc, at.index);
+    } else {
+        kv_free(kv);
+    }
+    return ERR_OK;
 }
 
 /* Runs on a worker thread, because the disk may be slow. */
 static void write_dump(struct work *w)
 {
-    struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump);
+    struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump_work);
     char path[PATH_MAX + 8];
 
     state_path(proc, path);
-    /* A failure is harmless: the file is soon written again. */
-    (void)!write_state(&proc->dump_bytes, path);
+    proc->dump_status = dump_write(&proc->dump, path);
 }
 
 static void on_dumped(struct work *w)
 {
-    struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump);
+    struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump_work);
 
     proc->is_dumping = false;
-    buf_clear(&proc->dump_bytes);
+    dump_finish(&proc->dump, proc->dump_status);
+    if (proc->dump_status != ERR_OK)
+        proc->dumped = 0;
 }
 
 /* The file "state" must not be ahead of the local log, because entries that are not yet on this
@@ -1297,19 +1228,14 @@ static bool is_disk_behind(const struct raft_process *proc)
     return proc->is_dumping || proc->raft.last_stored < proc->applied;
 }
 
-static bool prepare_dump(struct raft_process *proc)
+/* With `is_forced`, the file is written even if it has the current keys. */
+static bool prepare_dump(struct raft_process *proc, bool is_forced)
 {
-    static const uint8_t hash_space[HASH_SIZE];
-
-    if (proc->applied == proc->dumped || proc->old != NULL ||
-        is_disk_behind(proc))
+    if ((proc->applied == proc->dumped && !is_forced) || proc->old != NULL ||
+        is_disk_behind(proc) ||
+        dump_prepare(&proc->dump, proc->kv, proc->applied, clock_mono_ms()) !=
+            ERR_OK)
         return false;
-    buf_init(&proc->dump_bytes, STATE_BYTES_MAX);
-    if (buf_add(&proc->dump_bytes, hash_space, sizeof hash_space) != ERR_OK ||
-        process_save(proc, &proc->dump_bytes) != ERR_OK) {
-        buf_clear(&proc->dump_bytes);
-        return false;
-    }
     proc->dumped = proc->applied;
     proc->dumped_ms = clock_mono_ms();
     return true;
@@ -1344,6 +1270,14 @@ static bool has_unsaved_writes(struct raft_process *proc)
     return process_read_revision(path) < kv_revision(proc->kv);
 }
 
+static void dump_now(struct raft_process *proc, bool is_forced)
+{
+    if (!prepare_dump(proc, is_forced))
+        return;
+    write_dump(&proc->dump_work);
+    on_dumped(&proc->dump_work);
+}
+
 /* Write the file "state" after the loop has stopped. This function runs the loop again while disk
  * writes are pending. */
 static void dump_before_exit(struct raft_process *proc)
@@ -1352,8 +1286,12 @@ static void dump_before_exit(struct raft_process *proc)
 
     while (is_disk_behind(proc) && clock_mono_ms() < until_ms)
         loop_run_once(proc->loop, PROCESS_TIMER_MS);
-    if (prepare_dump(proc))
-        write_dump(&proc->dump);
+    dump_now(proc, false);
+    /* Leave a file that earlier versions can read. This comes second, because it needs more space. */
+    if (dump_has_records(&proc->dump)) {
+        dump_request_rewrite(&proc->dump);
+        dump_now(proc, true);
+    }
     mark_unsaved(proc, has_unsaved_writes(proc));
 }
 
@@ -1362,27 +1300,23 @@ static void save_for_recovery(struct raft_process *proc)
 {
     struct kv *kv = process_keys_with_tail(proc);
     char path[PATH_MAX + 16];
-    struct buf out;
+    struct dump_writer dump;
     enum err e;
 
     snprintf(path, sizeof path, "%s/" PROCESS_RECOVERY_FILE, proc->cfg.dir);
-    buf_init(&out, STATE_BYTES_MAX);
-    e = buf_add(&out, &(struct hash){0}, HASH_SIZE);
-    if (e == ERR_OK)
-        e = buf_add_u64le(&out, raft_last_index(&proc->raft));
-    if (e == ERR_OK)
-        e = kv_save(kv, &out);
+    dump_init(&dump);
+    e = dump_prepare(&dump, kv, raft_last_index(&proc->raft), clock_mono_ms());
     if (e == ERR_OK && proc->old == NULL && kv_revision(kv) > 0)
-        e = write_state(&out, path);
+        e = dump_write(&dump, path);
     /* The node would delete the log next. */
     if (e == ERR_NO_SPACE && proc->is_discarding) {
         process_delete_log(proc);
-        e = write_state(&out, path);
+        e = dump_write(&dump, path);
     }
     if (e != ERR_OK)
         process_fail(proc, PROCESS_FAILED, "Raft cannot write %s: %s", path,
                      err_text(e));
-    buf_clear(&out);
+    dump_clear(&dump);
     kv_free(kv);
 }
 
@@ -1442,11 +1376,12 @@ static void on_timer(struct timer *t, void *arg)
     /* libraft takes a snapshot only after a new entry. */
     if (proc->wants_snapshot && !proc->raft.legacy.snapshot_taking)
         process_barrier(proc);
-    if (now - proc->dumped_ms >= DUMP_PAUSE_MS && prepare_dump(proc)) {
+    if (now - proc->dumped_ms >= DUMP_PAUSE_MS &&
+        prepare_dump(proc, dump_is_expired(&proc->dump, now))) {
         proc->is_dumping = true;
-        proc->dump.run = write_dump;
-        proc->dump.done = on_dumped;
-        workers_submit(proc->workers, &proc->dump);
+        proc->dump_work.run = write_dump;
+        proc->dump_work.done = on_dumped;
+        workers_submit(proc->workers, &proc->dump_work);
     }
 }
 
@@ -1829,6 +1764,7 @@ static enum err init_process(struct raft_process *proc, int fd)
     map_init(&proc->snapshots, sizeof(uint64_t), RAFT_MAX_SERVERS);
     map_init(&proc->pacings, sizeof(uint64_t), SIZE_MAX);
     map_init(&proc->by_revision, sizeof(uint64_t), SIZE_MAX);
+    dump_init(&proc->dump);
     buf_init(&proc->message, RAFT_MESSAGE_MAX + (1u << 20));
     if (e == ERR_OK)
         e = kv_new(&proc->kv);

@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/workers.h"
+#include "raft/dump.h"
 #include "raft/grace.h"
 #include "raft/lineage.h"
 #include "raft/pacing.h"
@@ -122,11 +123,12 @@ struct raft_process {
     struct map pacings;    /* id of a follower -> struct pacing */
     uint64_t urgent_index; /* of the last entry that concerns all servers */
 
-    /* the value of `applied` at the last dump to the file "state" */
+    /* the value of `applied` at the last dump to the file "state"; 0 if that dump has failed */
     uint64_t dumped;
     uint64_t dumped_ms, trimmed_ms;
-    struct work dump;
-    struct buf dump_bytes;
+    struct dump_writer dump;
+    struct work dump_work;
+    enum err dump_status; /* the result of `dump_work` */
     bool is_dumping;
 
     uint64_t rehashed_ms;
@@ -159,10 +161,6 @@ ERR_RESULT enum err process_save(const struct raft_process *proc,
 /* Restore the output of process_save(), unless that output is older than the current state. */
 ERR_RESULT enum err process_restore(struct raft_process *proc,
                                     struct slice bytes);
-
-/* Read a file such as "state". One that is missing or damaged has no keys. The caller frees `*out`,
- * also after an error. */
-ERR_RESULT enum err process_read_keys(const char *path, struct kv **out);
 
 /* ---- commands that are not applied yet (process_tail.c) --------------------*/
 

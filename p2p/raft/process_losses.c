@@ -64,7 +64,7 @@ static enum err save_losses(const struct raft_process *proc,
     struct discarded_file file = {0};
     struct kv *former = NULL;
     struct buf lines;
-    enum err e = process_read_keys(pending, &former);
+    enum err e = dump_read(pending, &former, &(struct dump_position){0});
 
     buf_init(&lines, SIZE_MAX);
     if (e == ERR_OK)

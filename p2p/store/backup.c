@@ -254,8 +254,9 @@ static enum err fill_copy(struct cloner *c, int in, int out,
 }
 
 static enum err copy_file(struct cloner *c, int from, int to, const char *name,
-                          const struct stat *st, bool may_copy)
+                          bool may_copy)
 {
+    struct stat st;
     char temp[NAME_SIZE];
     int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW), out;
     enum err e;
@@ -270,7 +271,9 @@ static enum err copy_file(struct cloner *c, int from, int to, const char *name,
         close(in);
         return e;
     }
-    e = fill_copy(c, in, out, st, may_copy);
+    /* The node may replace the file at any time, so only the descriptor has the right size. */
+    e = fstat(in, &st) == 0 ? fill_copy(c, in, out, &st, may_copy)
+                            : err_from_errno(errno);
     close(in);
     if (close(out) != 0 && e == ERR_OK)
         e = err_from_errno(errno);
@@ -359,14 +362,14 @@ static enum err clone_file(struct cloner *c, int from, int to, const char *name,
         is_same(&st, &there) && is_copy_stored(c, from, to, name, &there))
         return ERR_OK;
     if (!may_link || !c->no_reflinks)
-        e = copy_file(c, from, to, name, &st, !may_link);
+        e = copy_file(c, from, to, name, !may_link);
     if (e != ERR_UNSUPPORTED)
         return e;
     e = link_file(from, to, name);
     if (e == ERR_OK || e == ERR_NOT_FOUND)
         return e;
     c->no_links = true;
-    return copy_file(c, from, to, name, &st, true);
+    return copy_file(c, from, to, name, true);
 }
 
 /* ---- the backup ----------------------------------------------------------------*/
@@ -664,21 +667,46 @@ static enum err copy_db(struct backup_work *w)
 
 /* ---- the consistent keys ------------------------------------------------*/
 
-/* In raft/state, the revision follows a hash, a log index and a magic number. 0 after an error. */
+/* A record of raft/state (raft/dump.h) ends with its revision, a hash and a mark. Returns false if
+ * the file does not end with a record. */
+static bool read_record_revision(int fd, uint64_t *out)
+{
+    static const uint8_t mark[8] = {'f', 'i', 'r', 'n', 'k', 'r', 0x01, 0xff};
+    uint8_t bytes[sizeof *out + HASH_SIZE + sizeof mark];
+    struct cursor in;
+
+    if (lseek(fd, -(off_t)sizeof bytes, SEEK_END) < 0 ||
+        read(fd, bytes, sizeof bytes) != (ssize_t)sizeof bytes ||
+        memcmp(bytes + sizeof bytes - sizeof mark, mark, sizeof mark) != 0)
+        return false;
+    cursor_init(&in, bytes, sizeof bytes);
+    return cursor_u64le(&in, out);
+}
+
+/* In the base, the revision follows a hash, a log index and a magic number. */
+static bool read_base_revision(int fd, uint64_t *out)
+{
+    uint8_t bytes[10];
+    ssize_t n = pread(fd, bytes, sizeof bytes, HASH_SIZE + 2 * sizeof *out);
+    struct cursor in;
+
+    cursor_init(&in, bytes, n > 0 ? (size_t)n : 0);
+    return cursor_varint(&in, out);
+}
+
+/* The result is too low while the node appends a record, and 0 after an error. */
 static uint64_t read_saved_revision(const struct backup_work *w)
 {
     int fd = openat(w->from, "raft/state", O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    uint8_t bytes[10];
     uint64_t revision;
-    struct cursor in;
-    ssize_t n;
 
     if (fd < 0)
         return 0;
-    n = pread(fd, bytes, sizeof bytes, HASH_SIZE + 2 * sizeof(uint64_t));
+    if (!read_record_revision(fd, &revision) &&
+        !read_base_revision(fd, &revision))
+        revision = 0;
     close(fd);
-    cursor_init(&in, bytes, n > 0 ? (size_t)n : 0);
-    return cursor_varint(&in, &revision) ? revision : 0;
+    return revision;
 }
 
 /* A backup omits the Raft log, and the node saves its keys only every few seconds. */

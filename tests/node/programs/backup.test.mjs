@@ -141,6 +141,42 @@ test('a backup has the keys that were just written, or warns', async (t) => {
   assert.match((await copy.succeed(['kv', 'get', 'key'])).out, /^acknowledged/);
 });
 
+test('changes beside many keys are appended, and a backup or a crash keeps them', async (t) => {
+  const [node] = await startCluster(t, 1);
+  const dir = join(tempDir(t), 'backup');
+  const path = join(node.dir, 'raft/state');
+  const recovered = async (from) => {
+    const copy = await restored(t, from);
+    await copy.succeed(['cluster', 'recover', '--yes']);
+    assert.equal((await callKey(copy, 'GET', 'key')).value, 'appended');
+    await copy.stop();
+  };
+  await callKey(node, 'PUT', 'large', { body: Buffer.alloc(65536) });
+  await node.stop();
+  const stopped = statSync(path).mtimeMs;
+  await node.restart();
+  await until('the start has rewritten the keys', () => statSync(path).mtimeMs !== stopped);
+  const base = readFileSync(path);
+  await node.quiet('kv', 'set', 'key', 'appended');
+  assert.doesNotMatch((await node.succeed(['backup', dir])).err, /may lack/);
+  const extended = readFileSync(path);
+  assert.ok(extended.subarray(0, base.length).equals(base));
+
+  await node.stop();
+  const rewritten = readFileSync(path);
+  await recovered(dir);
+
+  // The result of a crash during the next append.
+  writeFileSync(path, Buffer.concat([extended, extended.subarray(base.length, -1)]));
+  await succeed(['backup', `${dir}.torn`, '--data-dir', node.dir]);
+  await recovered(`${dir}.torn`);
+  await node.restart();
+  await node.untilLogged(/state is incomplete or damaged after revision/);
+  assert.equal((await callKey(node, 'GET', 'key')).value, 'appended');
+  assert.equal((await node.addBytes(rewritten.subarray(32))).hash, rewritten.toString('hex', 0, 32),
+    'after a stop, one hash covers the file, as released versions require');
+});
+
 test('a backup warns of writes that are only in the Raft log, and its remedies keep them', async (t) => {
   const [voter, node] = await startCluster(t, 2);
   const dir = join(tempDir(t), 'backup');
