@@ -62,10 +62,9 @@ struct pending_read {
 
 /* A key that is deleted unless it is renewed. */
 struct key_lease {
-    struct list node;
-    uint64_t revision; /* of the key; a new value gets a new lease */
+    struct raft_process *proc;
+    struct timer *timer;
     uint64_t since_ms; /* when this member applied the last renewal */
-    uint64_t tried_ms;
     uint64_t ttl_ms;
     size_t key_len;
     uint8_t key[];
@@ -576,46 +575,85 @@ static void send_status(struct raft_process *proc, uint64_t number,
 }
 
 static void import_old_keys(struct raft_process *proc);
+static bool propose_command(struct raft_process *proc,
+                            const struct kv_command *c);
 
 /* ---- leases ---------------------------------------------------------------*/
 
-static void drop_lease(struct raft_process *proc, struct key_lease *l)
+/* The timer of a follower stays stopped until begin_leadership() or a renewal. */
+static void expire_lease(struct timer *t, void *arg)
 {
-    map_remove(&proc->by_revision, &l->revision);
-    list_remove(&l->node);
+    const struct key_lease *l = arg;
+    struct raft_process *proc = l->proc;
+    const struct kv_entry *e =
+        kv_get(proc->kv, process_bytes(l->key, l->key_len));
+    /* The loop's clock lags after long work, so the timer can be early. */
+    uint64_t left_ms = sub_or_zero(l->since_ms + l->ttl_ms, clock_mono_ms());
+
+    if (e == NULL || !proc->reported.is_leader)
+        return;
+    timer_start(t, left_ms > 0 ? left_ms : EXPIRE_AGAIN_MS);
+    if (left_ms == 0 && raft_state(&proc->raft) == RAFT_LEADER)
+        (void)propose_command(proc,
+                              &(struct kv_command){.kind = KV_EXPIRE,
+                                                   .key = e->key,
+                                                   .condition = KV_REVISION,
+                                                   .revision = e->revision,
+                                                   .renewals = e->renewals});
+}
+
+static void restart_lease(struct key_lease *l)
+{
+    l->since_ms = clock_mono_ms();
+    timer_start(l->timer, l->ttl_ms);
+}
+
+static void free_lease(struct key_lease *l)
+{
+    if (l != NULL)
+        timer_free(l->timer);
     free(l);
 }
 
-static void add_lease(struct raft_process *proc, const struct kv_entry *e)
+/* Each change of a key ends its lease. A new value with a ttl gets a new one. */
+static void replace_lease(struct raft_process *proc, const struct kv_entry *e,
+                          bool is_deleted)
 {
-    struct key_lease *l = calloc(1, sizeof *l + e->key.len);
+    struct key_lease *l;
 
-    if (l == NULL || map_set(&proc->by_revision, &e->revision, l) != ERR_OK)
+    free_lease(map_remove(&proc->leases, &e->created));
+    if (is_deleted || e->ttl_ms == 0)
+        return;
+    l = calloc(1, sizeof *l + e->key.len);
+    if (l == NULL ||
+        timer_new(proc->loop, expire_lease, l, &l->timer) != ERR_OK ||
+        map_set(&proc->leases, &e->created, l) != ERR_OK)
         process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
-    l->revision = e->revision;
-    l->since_ms = clock_mono_ms();
+    l->proc = proc;
     l->ttl_ms = e->ttl_ms;
     l->key_len = e->key.len;
     memcpy(l->key, e->key.ptr, e->key.len);
-    list_push_back(&proc->leases, &l->node);
+    restart_lease(l);
 }
 
 static void renew_lease(struct raft_process *proc, struct slice key)
 {
     const struct kv_entry *e = kv_get(proc->kv, key);
     struct key_lease *l =
-        e != NULL ? map_get(&proc->by_revision, &e->revision) : NULL;
+        e != NULL ? map_get(&proc->leases, &e->created) : NULL;
 
     if (l != NULL)
-        l->since_ms = clock_mono_ms();
+        restart_lease(l);
 }
 
 /* Only the leader expires leases. A new leader does not know when the leases were last renewed, so
  * it restarts each lease with its full ttl. */
 static void begin_leadership(struct raft_process *proc)
 {
-    LIST_FOREACH (it, tmp, &proc->leases)
-        LIST_ENTRY(it, struct key_lease, node)->since_ms = clock_mono_ms();
+    struct key_lease *l;
+
+    for (size_t it = 0; (l = map_next(&proc->leases, &it, NULL)) != NULL;)
+        restart_lease(l);
     import_old_keys(proc);
 }
 
@@ -853,8 +891,7 @@ static void on_changed(const struct kv_entry *e, bool is_deleted,
                                  .key_len = e->key.len,
                                  .value_len = is_deleted ? 0 : e->value.len};
 
-    if (!is_deleted && e->ttl_ms > 0)
-        add_lease(proc, e);
+    replace_lease(proc, e, is_deleted);
     /* The value directly follows the key in memory: see struct kv_item. */
     send_frame(proc, FRAME_CHANGE, process_bytes(&c, sizeof c),
                process_bytes(e->key.ptr, c.key_len + c.value_len));
@@ -1128,12 +1165,13 @@ enum err process_save(const struct raft_process *proc, struct buf *out)
 static void rebuild_leases(struct raft_process *proc)
 {
     const struct kv_entry *e;
+    struct key_lease *l;
 
-    LIST_FOREACH (it, tmp, &proc->leases)
-        drop_lease(proc, LIST_ENTRY(it, struct key_lease, node));
+    for (size_t it = 0; (l = map_next(&proc->leases, &it, NULL)) != NULL;)
+        free_lease(l);
+    map_clear(&proc->leases);
     for (size_t i = 0; (e = kv_at(proc->kv, i)) != NULL; i++)
-        if (e->ttl_ms > 0)
-            add_lease(proc, e);
+        replace_lease(proc, e, false);
 }
 
 static void note_replaced_keys(struct raft_process *proc, uint64_t applied)
@@ -1322,33 +1360,6 @@ static void save_for_recovery(struct raft_process *proc)
 
 /* ---- the timer ------------------------------------------------------------*/
 
-/* Every member drops the leases of deleted and replaced keys. Only the leader expires keys. */
-static void expire_leases(struct raft_process *proc, uint64_t now)
-{
-    bool is_leader = raft_state(&proc->raft) == RAFT_LEADER;
-
-    LIST_FOREACH (it, tmp, &proc->leases) {
-        struct key_lease *l = LIST_ENTRY(it, struct key_lease, node);
-        struct slice key = {l->key, l->key_len};
-        const struct kv_entry *e = kv_get(proc->kv, key);
-
-        if (e == NULL || e->revision != l->revision) {
-            drop_lease(proc, l);
-            continue;
-        }
-        if (!is_leader || now - l->since_ms < l->ttl_ms ||
-            now - l->tried_ms < EXPIRE_AGAIN_MS)
-            continue;
-        l->tried_ms = now;
-        (void)propose_command(proc,
-                              &(struct kv_command){.kind = KV_EXPIRE,
-                                                   .key = key,
-                                                   .condition = KV_REVISION,
-                                                   .revision = l->revision,
-                                                   .renewals = e->renewals});
-    }
-}
-
 static void resume_timer(struct raft_process *proc)
 {
     if (proc->is_timer_postponed)
@@ -1365,7 +1376,6 @@ static void on_timer(struct timer *t, void *arg)
         return;
     resume_timer(proc);
     tick_raft(proc);
-    expire_leases(proc, clock_mono_ms());
     (void)process_check_space(proc);
     process_rehash_keys(proc, now);
     process_list_losses(proc, now);
@@ -1760,10 +1770,9 @@ static enum err init_process(struct raft_process *proc, int fd)
     map_init(&proc->writes, sizeof(uint64_t), SIZE_MAX);
     list_init(&proc->reads);
     list_init(&proc->tail);
-    list_init(&proc->leases);
     map_init(&proc->snapshots, sizeof(uint64_t), RAFT_MAX_SERVERS);
     map_init(&proc->pacings, sizeof(uint64_t), SIZE_MAX);
-    map_init(&proc->by_revision, sizeof(uint64_t), SIZE_MAX);
+    map_init(&proc->leases, sizeof(uint64_t), SIZE_MAX);
     dump_init(&proc->dump);
     buf_init(&proc->message, RAFT_MESSAGE_MAX + (1u << 20));
     if (e == ERR_OK)

@@ -107,8 +107,7 @@ struct raft_process {
     size_t reads_len;
     struct raft_barrier barrier;
     bool has_barrier;
-    struct list leases; /* struct key_lease */
-    struct map by_revision;
+    struct map leases;             /* kv_entry.created -> struct key_lease */
     size_t log_bytes, log_entries; /* recent totals, for the mean size */
 
     struct list tail;               /* struct tail_command, by index */

@@ -12,7 +12,10 @@
 #include "raft/process_int.h"
 #include "raft/snapshot.h"
 
-#define REHASH_MS 15000 /* for one pass over all keys */
+/* One pass over all keys takes REHASH_MS. With more than REHASH_KEYS_MAX keys it takes
+ * proportionally longer, which bounds the CPU time of an idle node. */
+#define REHASH_MS 15000
+#define REHASH_KEYS_MAX 2000
 
 /* ---- the lineage ----------------------------------------------------------*/
 
@@ -46,10 +49,10 @@ void process_load_lineage(struct raft_process *proc, raft_index begin,
 void process_rehash_keys(struct raft_process *proc, uint64_t now_ms)
 {
     uint64_t ms = proc->rehashed_ms != 0 ? now_ms - proc->rehashed_ms : 0;
+    uint64_t keys = min_u64(kv_len(proc->kv), REHASH_KEYS_MAX);
 
     proc->rehashed_ms = now_ms;
-    kv_rehash(proc->kv,
-              kv_len(proc->kv) * min_u64(ms, REHASH_MS) / REHASH_MS + 1);
+    kv_rehash(proc->kv, keys * min_u64(ms, REHASH_MS) / REHASH_MS + 1);
     lineage_latest(&proc->lineage)->digest = kv_digest(proc->kv);
 }
 

@@ -92,6 +92,11 @@ test('changes are reported in order, and a key with a ttl expires', async (t) =>
   await watched;
   assert.deepEqual(changes, [['w/1', 'one', false], ['w/1', null, true]]);
 
+  for (const [key, query] of [['extended', '?ttl=600'], ['permanent', ''], ['recreated', '?ttl=600']]) {
+    await put(a, key, 'brief', { query: '?ttl=2' });
+    if (key === 'recreated') await callKey(a, 'DELETE', key);
+    await put(a, key, 'lasting', { query });
+  }
   await put(a, 'renewed', 'two', { query: '?ttl=4' });
   await put(a, 'younger', 'x', { query: '?ttl=4' });
   await until('a younger key with the same ttl has expired', async () => {
@@ -99,6 +104,7 @@ test('changes are reported in order, and a key with a ttl expires', async (t) =>
     return (await get(a, 'younger')).status === 404;
   });
   assert.equal((await get(a, 'renewed')).value, 'two');
+  for (const key of ['extended', 'permanent', 'recreated']) assert.equal((await get(a, key)).value, 'lasting');
 });
 
 test('writes fail without a majority', async (t) => {
