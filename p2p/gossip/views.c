@@ -27,6 +27,9 @@
 #define SHUFFLE_FIRST_MS 1000
 #define SHUFFLE_MS 60000
 #define CALM_PART 4
+/* The regular times are multiples of this, so that many idle topics share their wake-ups and
+ * datagrams. */
+#define SHUFFLE_GRID_MS 10000
 
 /* Before a peer that said goodbye is asked again, and one that has no room. */
 #define PAUSE_MS 500
@@ -942,6 +945,8 @@ static void on_shuffle_time(struct views_step *s)
     if (v->shuffle_every_ms > SHUFFLE_MS || count_free(v) == 0)
         v->shuffle_every_ms = SHUFFLE_MS;
     v->shuffle_ms = s->now_ms + v->shuffle_every_ms;
+    if (v->shuffle_every_ms == SHUFFLE_MS && v->role == VIEWS_OPEN)
+        v->shuffle_ms -= v->shuffle_ms % SHUFFLE_GRID_MS;
 }
 
 void views_tick(struct views *v, uint64_t now_ms, struct topic_acts *acts)

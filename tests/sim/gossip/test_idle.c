@@ -151,6 +151,26 @@ TEST(idle, a_leading_topic_is_quiet)
         run_idle(seed, VIEWS_LEADING);
 }
 
+/* The simulated nodes have one clock, as the topics of one node do. */
+TEST(idle, topics_that_began_at_different_times_wake_together)
+{
+    struct swarm *s = swarm_new(1);
+    size_t times = 0;
+
+    start_nodes(s, NODES);
+    swarm_run(s, SETTLE_MS + LOOK_MS);
+    for (size_t i = 0; i < NODES; i++) {
+        size_t first = 0;
+
+        while (s->node[first].core.views.shuffle_ms !=
+               s->node[i].core.views.shuffle_ms)
+            first++;
+        times += first == i;
+    }
+    CHECK(times <= NODES / 3);
+    swarm_free(s);
+}
+
 /* All nodes start at once. Each links to the first node, and then to random ones. Returns
  * the dials of an average node. Every `open_every`-th node is of a released version. */
 static double cost_of_joining(size_t nodes, size_t open_every, uint64_t seed)
