@@ -149,6 +149,7 @@ struct partner {
     bool is_requested;  /* named by a caller of doc_sync() that still waits */
     bool was_denied;    /* its entries were refused: members_may_write() */
     bool lacks_streams; /* it refused SYNC_STREAMS_ALPN */
+    bool has_lost_conn; /* our last sync broke off on the shared connection */
     struct backoff backoff;
     uint64_t retry_ms;    /* loop's time; 0: not planned */
     uint64_t unstored_ms; /* loop's time: its entries did not fit; 0: none */

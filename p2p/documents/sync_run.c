@@ -4,9 +4,9 @@
  *     partner_dial -> dial_peer -> session_dial ────────────────> on_ended
  *     partners_accept -> session_accept -> on_asked: which document -> on_ended
  *
- * The documents of the cluster have the same partners and often sync at the same time, so
- * their syncs share one connection to each partner (SYNC_STREAMS_ALPN). A peer that refuses that
- * protocol gets one connection for each sync.
+ * Documents often have the same partners and sync at the same time, so their syncs share one
+ * connection to each partner (SYNC_STREAMS_ALPN). A peer that refuses that protocol gets one
+ * connection for each sync.
  *
  * Every run ends in end_run(), also when the dial fails. */
 #include <assert.h>
@@ -174,6 +174,9 @@ static void on_ended(struct session *s, const struct session_result *r,
     if (r->refused_for[ENTRY_EXCESS] > 0 &&
         docs_is_consumer(run->docs, session_peer(s)))
         cfg->roles->refused(session_peer(s), ENTRY_EXCESS, cfg->access_arg);
+    if (run->is_out)
+        run->partner->has_lost_conn =
+            run->shares_conn && (r->err == ERR_CLOSED || r->err == ERR_TIMEOUT);
     end_run(arg, r);
 }
 
@@ -302,6 +305,27 @@ static void fail_dial(struct sync_run *run, enum err e, const char *text)
 
 static enum err dial_peer(struct sync_run *run);
 
+static void dial_own_conn(struct sync_run *run)
+{
+    enum err e;
+
+    run->shares_conn = false;
+    e = dial_peer(run);
+    if (e != ERR_OK)
+        fail_dial(run, e, NULL);
+}
+
+/* One refusal counts for all documents, so that they do not each repeat the dial. */
+static void note_lacks_streams(struct docs *d, const struct node_id *id)
+{
+    for (size_t i = 0; i < d->len; i++) {
+        struct partner *p = map_get(&d->at[i]->partners.by_id, id);
+
+        if (p != NULL)
+            p->lacks_streams = true;
+    }
+}
+
 static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
                        void *arg)
 {
@@ -312,10 +336,9 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
 
     run->dial = NULL;
     if (e == ERR_REFUSED && run->shares_conn && !doc->is_gone) {
-        run->partner->lacks_streams = true;
-        e = dial_peer(run);
-        if (e != ERR_OK)
-            fail_dial(run, e, NULL);
+        if (!run->partner->lacks_streams)
+            note_lacks_streams(run->docs, &run->partner->id);
+        dial_own_conn(run);
         return;
     }
     if (e == ERR_OK && run->shares_conn) {
@@ -341,7 +364,10 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         conn_unref(c);
         em = NULL;
     }
-    if (e != ERR_OK)
+    /* The peer allows no further stream. */
+    if (e == ERR_AGAIN && run->shares_conn && !doc->is_gone)
+        dial_own_conn(run);
+    else if (e != ERR_OK)
         fail_dial(run, e, em != NULL ? em->text : NULL);
 }
 
@@ -358,14 +384,22 @@ static enum err dial_peer(struct sync_run *run)
     docs_find_addrs(d, &at);
     if (!node_addr_has_hints(&at))
         return ERR_UNREACHABLE;
-    /* A caller that waits gets a new connection, because the peer may have restarted. */
-    run->shares_conn =
-        p->doc->shared != NULL && !p->lacks_streams && list_is_empty(&p->waits);
     if (run->shares_conn)
         return quic_dial(d->quic, &p->id, at.addrs, at.len, SYNC_STREAMS_ALPN,
                          d->cfg.dial_ms, on_dialled, run, &run->dial);
     return quic_dial_fresh(d->quic, &p->id, at.addrs, at.len, SYNC_ALPN,
                            d->cfg.dial_ms, on_dialled, run, &run->dial);
+}
+
+/* The shared connection may date from before a restart of the peer, so neither a caller that waits
+ * nor a user's document that has failed on it uses it. The first sync of a user's document may be
+ * large, and a connection of its own has larger datagrams. */
+static bool may_share_conn(const struct partner *p)
+{
+    if (p->lacks_streams || !list_is_empty(&p->waits))
+        return false;
+    return p->doc->shared != NULL ||
+           (p->doc->row.synced_ms > 0 && !p->has_lost_conn);
 }
 
 void partner_dial(struct partner *p)
@@ -382,6 +416,7 @@ void partner_dial(struct partner *p)
     }
     run->docs = d;
     run->is_out = true;
+    run->shares_conn = may_share_conn(p);
     run->is_chosen = p->is_requested || partners_is_origin(p->doc, &p->id);
     begin_run(run, p);
     e = dial_peer(run);

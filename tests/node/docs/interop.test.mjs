@@ -194,6 +194,20 @@ test('iroh hears of values that come to Firn after their entries', async () => {
   await assertValues(theirs, pairs);
 });
 
+test('an automatic sync succeeds although iroh refuses the shared connection', async (t) => {
+  const node = await Firnd.start(t);
+  const doc = await FirnDoc.create(node, 'resumed');
+  await doc.put('key', 'value');
+  const theirs = await IrohDoc.join(iroh, await doc.share('write'));
+  await untilEqualSums(doc, iroh);
+  await node.stop();
+  await theirs.put('missed', 'value');
+  await node.restart({ samePort: true });
+  await arrives(doc, 'missed', 'value');
+  const peer = await doc.syncedWith(iroh.id);
+  assert.equal(peer.failed, 0, JSON.stringify(peer));
+});
+
 test('who has a ticket for reading cannot write', async () => {
   const ours = await FirnDoc.create(a, 'read ours');
   await ours.put('k', 'v');

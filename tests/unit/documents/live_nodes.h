@@ -92,8 +92,9 @@ struct live_node {
     struct node_addr at;
     unsigned news[DOC_NEWS_COUNT];
     bool gone;
-    bool lacks_streams; /* as a released version */
-    int64_t ahead_us;   /* its clock; may change at any time */
+    bool lacks_streams;   /* as a released version */
+    uint32_t max_streams; /* 0: the default */
+    int64_t ahead_us;     /* its clock; may change at any time */
 };
 
 /* In microseconds: of two entries with the same date the one with the larger
@@ -129,6 +130,8 @@ static UNUSED void live_node_listen(struct live_node *n)
     qc.key = &n->key;
     qc.listen = &at;
     qc.listen_len = 1;
+    if (n->max_streams > 0)
+        qc.max_streams = n->max_streams;
     qc.protocols = protocols;
     qc.protocols_len = sizeof protocols / sizeof *protocols - n->lacks_streams;
     if (quic_open(&qc, &n->quic, &em) != ERR_OK)

@@ -1,5 +1,5 @@
-/* The documents of a cluster share their connections: one for all syncs with a member, and
- * the gossip neighbours of the first document. */
+/* Documents share one connection for their syncs with a peer. Those of a cluster also share the
+ * gossip neighbours of the first document. */
 #include "documents/documents_int.h"
 #include "gossip/gossip_int.h"
 #include "live_nodes.h"
@@ -7,6 +7,7 @@
 #include "quic/stream.h"
 
 #define SYNCS 20
+#define DOCS 12
 
 static struct world world;
 static struct live_node a, b;
@@ -66,6 +67,78 @@ TEST(shared_conn, a_released_member_gets_a_connection_for_each_sync)
 {
     open_members(true);
     CHECK_EQ_U64(sync_repeatedly(), 2 * SYNCS);
+    close_members();
+}
+
+static struct doc *at_a[DOCS], *at_b[DOCS];
+
+static void await_syncs(void)
+{
+    RUN_UNTIL(world.loop, a.docs->syncing == 0 && b.docs->syncing == 0);
+}
+
+/* `b` is a guest. Afterwards the documents have no gossip, so only a sync can deliver an entry. */
+static void share_documents(bool b_lacks_streams, uint32_t b_max_streams)
+{
+    world_open(&world);
+    live_node_open(&a, &world, 1, "ours");
+    live_node_init(&b, &world, 2, "theirs");
+    b.lacks_streams = b_lacks_streams;
+    b.max_streams = b_max_streams;
+    live_node_start(&b);
+    for (size_t i = 0; i < DOCS; i++) {
+        at_a[i] = live_create(&a, "").doc;
+        at_b[i] = live_give(&b, at_a[i], true);
+        RUN_UNTIL(world.loop, doc_has_synced(at_a[i]));
+    }
+    RUN_UNTIL(world.loop, a.docs->stats.neighbors == DOCS &&
+                              b.docs->stats.neighbors == DOCS);
+    await_syncs();
+    for (size_t i = 0; i < DOCS; i++)
+        live_leave(at_a[i]);
+    RUN_UNTIL(world.loop, b.docs->stats.neighbors == 0);
+    await_syncs();
+}
+
+/* Returns the new connections. */
+static uint64_t repair_documents(void)
+{
+    uint64_t before;
+
+    for (size_t i = 0; i < DOCS; i++)
+        live_put_text(&a, at_a[i], "missed", "v");
+    before = count_handshakes(&a);
+    for (size_t i = 0; i < DOCS; i++)
+        partners_sync(at_a[i], &b.key.id);
+    await_syncs();
+    for (size_t i = 0; i < DOCS; i++)
+        CHECK_OK(live_value(&b, at_b[i], "missed").e);
+    return count_handshakes(&a) - before;
+}
+
+TEST(shared_conn, the_documents_of_users_share_a_connection_to_a_guest)
+{
+    share_documents(false, 0);
+    CHECK(repair_documents() < DOCS / 2);
+    close_members();
+}
+
+TEST(shared_conn, syncs_succeed_beyond_the_peers_limit_of_streams)
+{
+    share_documents(false, 1);
+    (void)repair_documents();
+    close_members();
+}
+
+TEST(shared_conn, one_refusal_counts_for_all_documents)
+{
+    share_documents(true, 0);
+    partner_get(at_a[0], &b.key.id)->lacks_streams = false;
+    partner_get(at_a[1], &b.key.id)->lacks_streams = false;
+    partners_sync(at_a[0], &b.key.id);
+    await_syncs();
+    CHECK(partner_get(at_a[1], &b.key.id)->lacks_streams);
+    CHECK(repair_documents() >= DOCS);
     close_members();
 }
 
