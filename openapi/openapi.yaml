@@ -4055,7 +4055,7 @@ paths:
         - {$ref: "#/components/parameters/AuthorQuery"}
         - name: since
           in: query
-          description: Only entries written at this time or later.
+          description: Only entries written at this time or later. The node scans the keys within `prefix`; `getDocEvents` reports changes without a scan.
           schema: {$ref: "#/components/schemas/Moment"}
           example: "2026-11-20T10:11:12.345678Z"
         - {$ref: "#/components/parameters/Cursor"}

@@ -29,6 +29,7 @@ struct page {
     size_t len, cap;
     struct buf next;
     size_t steps;
+    const atomic_bool *is_abandoned;
     doc_page_fn *done;
     void *arg;
 };
@@ -227,6 +228,10 @@ static void on_page(enum err e, void *arg)
         finish_page(p, e);
         return;
     }
+    if (p->is_abandoned != NULL && atomic_load(p->is_abandoned)) {
+        finish_page(p, ERR_CANCELLED);
+        return;
+    }
     p->has_after = true;
     p->text.len = p->prefix_len;
     e = buf_add(&p->text, p->next.ptr, p->next.len);
@@ -305,6 +310,7 @@ void doc_find(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
         return;
     p->limit = f->limit;
     p->since = f->since;
+    p->is_abandoned = f->is_abandoned;
     p->prefix_len = f->prefix.len;
     p->has_after = f->has_after;
     p->has_values = f->has_values;

@@ -7,6 +7,7 @@
  * Thread: the loop. A callback runs once, and never inside the call. */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -54,6 +55,9 @@ struct doc_find {
     bool has_values;
     size_t
         max_value_bytes; /* the page ends when its values reach this; 0: no limit */
+    /* Once this is true, a page that needs a further step fails with ERR_CANCELLED. May be NULL;
+     * borrowed until the callback. */
+    const atomic_bool *is_abandoned;
 };
 
 /* A page of entries. It may have fewer items than `limit`, or none, though there are `more`: in a

@@ -156,6 +156,7 @@ static void find_run(void *arg)
                  .limit = f->limit,
                  .has_values = f->has_values,
                  .max_value_bytes = PAGE_VALUE_BYTES,
+                 .is_abandoned = job_watch_reader(&f->job),
              },
              found, f);
 }

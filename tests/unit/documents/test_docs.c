@@ -28,6 +28,50 @@ TEST(docs, the_same_name_is_the_same_document)
     world_close(&w);
 }
 
+static void on_empty_page(enum err e, const struct doc_page *page, void *arg)
+{
+    CHECK(page->len == 0 && !page->more);
+    on_err(e, arg);
+}
+
+TEST(docs, an_abandoned_scan_stops)
+{
+    enum { BATCH = 500, BATCHES = 9 }; /* more than one step reads */
+    static struct doc_write writes[BATCH];
+    uint32_t keys[BATCH];
+    struct doc_write first;
+    struct live_node n;
+    struct world w;
+    struct doc *doc;
+
+    world_open(&w);
+    live_node_open(&n, &w, 1, "");
+    doc = live_create(&n, "large").doc;
+    first = live_put_text(&n, doc, "first", "v");
+    for (uint32_t i = 0; i < BATCH * BATCHES; i++) {
+        keys[i % BATCH] = i;
+        writes[i % BATCH] = (struct doc_write){
+            .key = {(const uint8_t *)&keys[i % BATCH], sizeof *keys},
+            .content = DOC_HELD,
+            .hash = first.hash,
+            .size = 1};
+        if ((i + 1) % BATCH == 0)
+            CHECK_OK(live_write(&n, doc, writes, BATCH));
+    }
+    for (int i = 0; i < 2; i++) {
+        atomic_bool is_abandoned = i == 1;
+        struct doc_find f = {
+            .since = INT64_MAX, .limit = 1, .is_abandoned = &is_abandoned};
+        struct answer a = {0};
+
+        doc_find(doc, &f, on_empty_page, &a);
+        RUN_UNTIL(w.loop, a.is_there);
+        CHECK_EQ_U64(a.e, i == 1 ? ERR_CANCELLED : ERR_OK);
+    }
+    live_node_close(&n);
+    world_close(&w);
+}
+
 TEST(docs, two_calls_at_once_with_one_name_make_one_document)
 {
     struct answer a = {0}, b = {0};
