@@ -247,6 +247,14 @@ void doc_table_sort(struct docs *d)
         qsort(d->at, d->len, sizeof *d->at, compare_names);
 }
 
+void doc_table_set_shared(struct doc *doc, const char *name)
+{
+    doc->shared = name;
+    list_remove(&doc->shared_node);
+    if (name != NULL && doc_table_get(doc->docs, &doc->row.id) == doc)
+        list_push_back(&doc->docs->shared_docs, &doc->shared_node);
+}
+
 enum err doc_table_add(struct docs *d, struct doc *doc)
 {
     enum err e = ARRAY_GROW(d->at, d->len, d->cap);
@@ -270,6 +278,7 @@ void doc_table_remove(struct docs *d, struct doc *doc)
     memmove(&d->at[i], &d->at[i + 1], (d->len - i - 1) * sizeof *d->at);
     d->len--;
     d->stats.docs--;
+    list_remove(&doc->shared_node);
     map_remove(&d->by_id, &doc->row.id);
 }
 
@@ -549,6 +558,7 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     map_init(&d->members, sizeof(struct node_id), 4096);
     map_init(&d->member_authors, sizeof(struct node_id), VALUES_MAX_AUTHORS);
     map_init(&d->bindings, sizeof(struct node_id), VALUES_MAX_AUTHORS);
+    list_init(&d->shared_docs);
     list_init(&d->waiting);
     list_init(&d->listeners);
     entry_proofs_init(&d->proofs);

@@ -41,8 +41,9 @@ struct doc {
     bool may_write;
     const char *
         shared; /* of the cluster, configured with this name; NULL: it is not */
-    bool is_gone;     /* deleted, or all documents are being closed */
-    bool lacks_links; /* possibly; see signers_write_links() */
+    struct list shared_node; /* in docs.shared_docs */
+    bool is_gone;            /* deleted, or all documents are being closed */
+    bool lacks_links;        /* possibly; see signers_write_links() */
     size_t holds;
     uint64_t trusted_boot_us; /* the time of boot by doc_trust_clock(), or 0 */
     struct policy policy;
@@ -71,7 +72,8 @@ struct docs {
     struct doc **at; /* by name, documents without one last */
     size_t len, cap;
     struct map by_id;
-    struct map members; /* node id -> struct node_addr: connected now */
+    struct list shared_docs; /* those of `at` that have doc.shared */
+    struct map members;      /* node id -> struct node_addr: connected now */
     struct map
         member_authors; /* value_index.c: authors in the cluster's documents */
     struct map
@@ -127,6 +129,8 @@ void doc_set_key(struct doc *doc, const struct key *key);
 ERR_RESULT enum err doc_table_add(struct docs *d, struct doc *doc);
 void doc_table_remove(struct docs *d, struct doc *doc);
 struct doc *doc_table_get(const struct docs *d, const struct node_id *id);
+/* Set doc.shared, which is borrowed. Call this after doc_table_add(). */
+void doc_table_set_shared(struct doc *doc, const char *name);
 /* A name has changed. */
 void doc_table_sort(struct docs *d);
 

@@ -69,7 +69,7 @@ static enum err add_document(struct making *m, struct doc **out)
         doc_drop(doc);
         return err;
     }
-    doc->shared = m->shared;
+    doc_table_set_shared(doc, m->shared);
     doc_open(doc);
     docs_notify(d, &e);
     *out = doc;

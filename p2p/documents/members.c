@@ -268,9 +268,12 @@ static void make_key(const char *secret, const char *name, struct key *out)
 
 struct doc *docs_shared(const struct docs *d, const char *name)
 {
-    for (size_t i = 0; i < d->len; i++)
-        if (d->at[i]->shared != NULL && strcmp(d->at[i]->shared, name) == 0)
-            return d->at[i];
+    LIST_FOREACH (it, tmp, &d->shared_docs) {
+        struct doc *doc = LIST_ENTRY(it, struct doc, shared_node);
+
+        if (strcmp(doc->shared, name) == 0)
+            return doc;
+    }
     return NULL;
 }
 
@@ -488,7 +491,7 @@ static void on_made(enum err e, struct doc *doc, bool is_new,
         go_on(x, e);
         return;
     }
-    doc->shared = x->docs->cfg.shared[x->next].name;
+    doc_table_set_shared(doc, x->docs->cfg.shared[x->next].name);
     if (!is_new) {
         members_set_role(doc);
         members_add_to(doc);
@@ -532,7 +535,7 @@ static void on_renamed(enum err e, struct doc *doc, bool is_new,
         go_on(x, e);
         return;
     }
-    doc->shared = NULL;
+    doc_table_set_shared(doc, NULL);
     members_set_role(doc);
     make_new(x);
 }
@@ -585,7 +588,7 @@ static void change_next(struct docs_change *x)
         make_new(x);
     } else {
         doc_set_key(doc, &key);
-        doc->shared = d->cfg.shared[x->next].name;
+        doc_table_set_shared(doc, d->cfg.shared[x->next].name);
         members_set_role(doc);
         go_on(x, ERR_OK);
     }
