@@ -51,13 +51,21 @@ static bool is_read(const struct call *c)
     return strcmp(c->route->method, "GET") == 0;
 }
 
+/* A job that job_watch_reader() has cancelled ends with this code, although the node is healthy. */
+static bool is_abandoned_read(const struct call *c, const char *code)
+{
+    return is_read(c) && code != NULL &&
+           strcmp(code, problem_code(PROBLEM_SHUTTING_DOWN)) == 0 &&
+           (c->is_abandoned || client_has_left(call_socket(c)));
+}
+
 static bool is_routine(const struct call *c, const char *code)
 {
     /* /readyz reports a state with 503, and a prober repeats it every few seconds. */
     if (c->route == NULL || c->route->scope == SCOPE_NONE ||
         !caller_has_rights(&c->caller))
         return c->status != 500 && c->status != 507;
-    return (c->status == 404 && is_read(c)) ||
+    return (c->status == 404 && is_read(c)) || is_abandoned_read(c, code) ||
            (code != NULL &&
             strcmp(code, problem_code(PROBLEM_WAIT_TIMEOUT)) == 0);
 }
