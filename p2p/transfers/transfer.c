@@ -937,7 +937,7 @@ static void wait_for_retry(struct transfer *t, enum err e,
     ts->retrying_len++;
     log_retry(t, pause);
     pulls_on_failure(t);
-    transfers_wake_at(ts, t->retry_ms);
+    transfers_watch_times(t);
     finish_stop(t);
 }
 

@@ -71,6 +71,7 @@ struct transfers {
     /* The table, see transfers.c. */
     struct list transfers; /* oldest first */
     struct list active;    /* those that have a place */
+    struct list timed; /* those that may have a deadline or a next attempt */
     struct map by_id;
     struct map owners; /* hash -> the transfer that fetches it */
     struct transfer_queue queue;
@@ -106,6 +107,7 @@ struct transfer {
     struct list node;        /* in transfers.transfers, by age */
     struct queue_entry turn; /* while it waits for a place */
     struct list active_node; /* in transfers.active, while it has one */
+    struct list timed_node;  /* in transfers.timed */
     struct list follow_node; /* in `followers` of the owner */
     struct list followers;
     struct transfers *transfers;
@@ -416,9 +418,6 @@ ERR_RESULT enum err transfers_add(struct transfer *t);
 
 /* Wake up for its next attempt and its deadline. */
 void transfers_watch_times(struct transfer *t);
-
-/* Check attempts and deadlines then, on the loop's clock. */
-void transfers_wake_at(struct transfers *ts, uint64_t at_ms);
 
 /* ---- pulls (pull.c) -----------------------------------------------------*/
 

@@ -8,8 +8,8 @@
  * A transfer that has a reader waits only for those of priority high and above, so up to twice
  * `max_active` transfers can run.
  *
- * A transfer that waits for its next attempt is in no list: the timer `alarm`,
- * which rings seldom, looks at all transfers. */
+ * A transfer that waits for its next attempt is not in the queue. The timer `alarm` checks it, and
+ * those with a deadline. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,14 +62,27 @@ static struct queue_entry *first_below(const struct transfer_queue *q,
     return NULL;
 }
 
+/* The first node with a higher rank, or the head. The search runs from both ends, because new
+ * transfers belong at the back, and those that return for another attempt near the front. */
+static struct list *find_successor(struct list *line, int64_t rank)
+{
+    struct list *front = line->next, *back = line;
+
+    while (back->prev != line && queue_entry_of(back->prev)->rank > rank) {
+        if (queue_entry_of(front)->rank > rank)
+            return front;
+        front = front->next;
+        back = back->prev;
+    }
+    return back;
+}
+
 void queue_add(struct transfer_queue *q, struct queue_entry *e)
 {
     struct list *line = &q->lines[e->priority];
-    struct list *at = line;
+    struct list *at = find_successor(line, e->rank);
 
     assert(!list_is_linked(&e->node));
-    while (at->prev != line && queue_entry_of(at->prev)->rank > e->rank)
-        at = at->prev;
     list_insert_before(at, &e->node);
     q->len++;
     if (e->rank > q->last_rank)
@@ -357,7 +370,7 @@ void transfers_enqueue(struct transfer *t)
 /* The wall clock may be set, so it is read at least this often. */
 #define ALARM_MAX_MS 60000
 
-void transfers_wake_at(struct transfers *ts, uint64_t at_ms)
+static void transfers_wake_at(struct transfers *ts, uint64_t at_ms)
 {
     uint64_t now = loop_now_ms(ts->cfg.loop);
 
@@ -369,16 +382,24 @@ void transfers_wake_at(struct transfers *ts, uint64_t at_ms)
     timer_start(ts->alarm, at_ms > now ? at_ms - now : 0);
 }
 
+static bool is_timed(const struct transfer *t)
+{
+    return t->state < TRANSFER_COMPLETED &&
+           (t->retry_ms != 0 || t->deadline_ms != 0);
+}
+
 void transfers_watch_times(struct transfer *t)
 {
     uint64_t now = loop_now_ms(t->transfers->cfg.loop);
     uint64_t wall = clock_wall_ms();
 
-    if (t->state >= TRANSFER_COMPLETED || transfer_is_publishing(t))
+    if (!is_timed(t))
         return;
+    if (!list_is_linked(&t->timed_node))
+        list_push_back(&t->transfers->timed, &t->timed_node);
     if (t->retry_ms != 0)
         transfers_wake_at(t->transfers, t->retry_ms);
-    if (t->deadline_ms != 0)
+    if (t->deadline_ms != 0 && !transfer_is_publishing(t))
         transfers_wake_at(t->transfers, t->deadline_ms > wall
                                             ? now + (t->deadline_ms - wall)
                                             : now);
@@ -406,12 +427,15 @@ static void on_alarm(struct timer *timer, void *arg)
     uint64_t now = loop_now_ms(ts->cfg.loop), wall = clock_wall_ms();
 
     ts->alarm_ms = UINT64_MAX;
-    LIST_FOREACH (it, tmp, &ts->transfers) {
-        struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+    LIST_FOREACH (it, tmp, &ts->timed) {
+        struct transfer *t = LIST_ENTRY(it, struct transfer, timed_node);
 
-        if (t->state < TRANSFER_COMPLETED)
+        if (is_timed(t))
             check_times(t, now, wall);
-        transfers_watch_times(t);
+        if (is_timed(t))
+            transfers_watch_times(t);
+        else
+            list_remove(it);
     }
 }
 
@@ -422,6 +446,7 @@ static void delete_transfer(struct transfer *t)
     struct transfers *ts = t->transfers;
 
     list_remove(&t->node);
+    list_remove(&t->timed_node);
     map_remove(&ts->by_id, &t->id);
     ts->ended_len--;
     transfer_delete_row(t);
@@ -811,6 +836,7 @@ static enum err init_table(struct transfers *ts)
 
     list_init(&ts->transfers);
     list_init(&ts->active);
+    list_init(&ts->timed);
     queue_init(&ts->queue);
     map_init(&ts->by_id, sizeof(uint64_t), SIZE_MAX);
     map_init(&ts->owners, HASH_SIZE, SIZE_MAX);
