@@ -172,7 +172,10 @@ export async function measureFleetGrowth(o) {
   const runs = sizes.map(() => []);
   for (let i = 0; i < o.pairs; i++)
     for (const [size, count] of sizes.entries()) runs[size].push(await scoped((scope) => runSteps(scope, count, o)));
-  for (const step of Object.keys(runs[0][0].costs)) reportFigure(step, [runs.at(-1)], (run) => run.costs[step].seconds);
+  for (const step of Object.keys(runs[0][0].costs)) {
+    reportFigure(step, [runs.at(-1)], (run) => run.costs[step].seconds);
+    reportFigure(`${step}: member CPU`, [runs.at(-1)], (run) => run.costs[step].memberCpu / 1000);
+  }
   const queries = Object.keys(runs[0][0].times).map((name) => [name, ...runs.map((all) => spread(all.map((run) => run.times[name])))]);
   return costTable(sizes, runs) +
     (queries.length ? `\n\n${table('Seconds for a query', ['', ...sizes.map((count) => `${count} hosts`)], queries)}` : '');

@@ -1,5 +1,6 @@
 // Limits on how long a write of a consistent key may wait.
 
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { keysOf, startCluster } from '../node/lib/cluster.mjs';

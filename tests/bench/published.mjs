@@ -97,5 +97,6 @@ export const TABLES = {
     ['an image of 8 MiB', 's', 'release an image of 8 MiB'],
     ['an update of 4 KiB', 's', 'release an update of 4 KiB'],
     ['a revision in stages', 's', 'release a configuration in three stages'],
-    ['all restart', 's', 'recover from a restart of all consumers']),
+    ['all restart', 's', 'recover from a restart of all consumers'],
+    ['all restart: member CPU', 's', 'the CPU time of the busiest full member for that']),
 };
