@@ -316,6 +316,9 @@ int main(int argc, char **argv)
     e = run(argc, (const char *const *)argv, &exit_code, &em);
     if (e == ERR_OK) {
         e = output_flush();
+        /* An earlier flush has dropped the bytes that it could not write. */
+        if (e == ERR_OK && ferror(stdout) && !output_is_closed())
+            e = ERR_IO;
         if (e != ERR_OK)
             err_set(&em, "standard output cannot be written: %s", err_text(e));
     }

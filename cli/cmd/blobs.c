@@ -705,7 +705,12 @@ static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
     human_size_on_disk(
         bytes, term_is_tty(stderr) ? api_u64(v, "allocated", bytes) : bytes,
         size);
-    if (blobs > json_array_size(items))
+    /* In a common pipe, the notes must not interrupt the list. */
+    fflush(stdout);
+    if (blobs > json_array_size(items) && c->quiet && is_dry)
+        cli_warn("the list has only %zu of %" PRIu64 " files",
+                 json_array_size(items), blobs);
+    else if (blobs > json_array_size(items))
         cli_note(c, "and %" PRIu64 " more", blobs - json_array_size(items));
     cli_note(c, "%" PRIu64 " file%s, %s %s", blobs, blobs == 1 ? "" : "s", size,
              is_dry ? "would be deleted" : "deleted");

@@ -1,5 +1,6 @@
 // firn status, prune, ls on a terminal, and the message for an unknown command.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -120,4 +121,18 @@ test('the error for a full disk says what to do', async (t) => {
   writeFileSync(join(cwd, 'big'), 'x'.repeat(100_000));
   await fake.fails(['send', 'big'], code.failed, /no room for 5 GB\.\n +`firn prune` deletes/,
     { cwd });
+});
+
+test('a long list of prune stays readable, and a lost list is an error', async (t) => {
+  const node = await Firnd.start(t);
+  await Promise.all(Array.from({ length: 103 }, (_, i) => node.addBytes(Buffer.from(`file ${i}`))));
+  const shell = (line) => spawnSync('sh', ['-c', `"$0" --url "$1" ${line}`, process.env.FIRN, node.cliUrl], { encoding: 'utf8' });
+
+  assert.match(shell('prune -n --untagged 2>&1').stdout, /^([0-9a-f]{64}\n){100}and 3 more\n103 files, .*\n$/);
+  assert.match(shell('prune -n --untagged -q').stderr, /only 100 of 103 files/);
+  for (const command of ['prune -n --untagged', 'token new ci --scope blobs:read']) {
+    const lost = shell(`${command} >/dev/full`);
+    assert.notEqual(lost.status, code.ok, command);
+    assert.match(lost.stderr, /standard output cannot be written/);
+  }
 });
