@@ -726,6 +726,9 @@ static void log_end(const struct transfer *t)
     char hash[HASH_SHORT_SIZE], request[LOG_REQUEST_SIZE];
     const char *h = log_name(t, hash);
 
+    /* The node is stopping. This end is not saved, so the transfer has not failed. */
+    if (t->transfers->is_closing && t->err == ERR_CLOSED)
+        return;
     if (t->state == TRANSFER_FAILED)
         log_warn(LOG_BLOBS, "%stransfer %" PRIu64 " of %s: failed: %s",
                  log_request(t, request), t->id, h, t->error);
