@@ -92,6 +92,18 @@ static size_t write_peers(const struct transfer *t,
     return len;
 }
 
+/* The table has no column for the file name, so a download uses `image`. Releases up to 0.7.0 ignore
+ * that column in a row without a URL. A name that was only looked up is omitted until the end,
+ * because it would be restored as a requested name. */
+static void write_name(const struct transfer *t, struct store_transfer *row)
+{
+    _Static_assert(sizeof row->import.image >= sizeof t->name,
+                   "the column holds any file name");
+
+    if (t->is_name_due || t->state >= TRANSFER_COMPLETED)
+        memcpy(row->import.image, t->name, sizeof t->name);
+}
+
 static void write_row(const struct transfer *t, struct store_transfer *row,
                       struct store_transfer_peer *peers)
 {
@@ -129,6 +141,8 @@ static void write_row(const struct transfer *t, struct store_transfer *row,
         hash_format(&t->base, row->base);
     if (t->import != NULL)
         row->import = t->import->saved;
+    else
+        write_name(t, row);
     write_first(&t->first, row->first, sizeof row->first);
 }
 
@@ -298,6 +312,16 @@ static enum err read_peers(const struct store_transfer *row, struct transfer *t)
     return e;
 }
 
+static void read_name(const struct store_transfer *row, struct transfer *t)
+{
+    const char *name = row->import.image;
+
+    if (!store_name_is_valid(name, strlen(name)))
+        return;
+    memcpy(t->name, name, strlen(name) + 1);
+    t->is_name_due = t->state < TRANSFER_COMPLETED;
+}
+
 static enum err read_row(const struct store_transfer *row, struct transfer *t)
 {
     enum priority p = PRIORITY_NORMAL;
@@ -345,6 +369,8 @@ static enum err read_row(const struct store_transfer *row, struct transfer *t)
         if (t->import == NULL)
             return ERR_NOMEM;
         t->import->saved = row->import;
+    } else {
+        read_name(row, t);
     }
     e = read_first(row->first, &t->first);
     return e == ERR_OK ? read_peers(row, t) : e;

@@ -223,8 +223,8 @@ void transfer_free(struct transfer *t);
 
 /* Look for the name of the file, once (naming.c). */
 void transfer_find_name(struct transfer *t);
-/* Give the partial blob the name of the request, so that it outlives a restart or a
- * failure: the row of a transfer has no name. */
+/* Give the partial blob the name of the request, so that it is listed under that name, also
+ * after a failure. */
 void transfer_save_name(struct transfer *t);
 /* The transfer ends; `is_here`: the blob has come, and gets the name. */
 void transfer_end_naming(struct transfer *t, bool is_here);

@@ -130,6 +130,26 @@ for (const way of ['stop', 'kill9']) {
     assert.equal((await node.transfer(paused.id)).state, 'paused');
     assert.equal((await node.transfer(paused.id)).priority, 'high');
   });
+
+  test(`${way}: a queued download keeps its request and is not logged as failed`, async (t) => {
+    const [node, sender] = await pair(t);
+    const [large, small] = await Promise.all([
+      sender.addBytes(noise(1_000_000)), sender.addBytes(pattern(5000))]);
+    const peers = [sender.peer];
+    const name = `${'é'.repeat(127)}x`; // the maximum of 255 bytes
+    const blocker = await node.startTransfer({ hash: large.hash, peers, max_bps: 1000 });
+    const queued = await node.startTransfer({ hash: small.hash, peers, name, tag: 'kept', keep: 'cache',
+      priority: 'low', max_bps: SLOW, deadline_s: 3600, base: large.hash });
+    await node[way]();
+    assert.doesNotMatch(node.log, /transfer .* failed/);
+    await node.restart();
+    assert.deepEqual(await node.transfer(queued.id), queued);
+    await node.cancel(blocker.id);
+    assert.equal((await node.ended(queued.id)).state, 'completed');
+    assert.deepEqual((await node.status(small.hash)).names, [name]);
+    await node.stopAndRestart();
+    assert.equal((await node.transfer(queued.id)).name, name);
+  });
 }
 
 test('a deadline ends what is not complete by then', async (t) => {
