@@ -353,7 +353,7 @@ static const struct cmd config_subcommands[] = {
          "set with this command.\n"
          "\n"
          "If a node loses contact with all other nodes within two minutes of\n"
-         "a change, it reverts to its previous settings.",
+         "a change to peers.* or topology.interval, it reverts that change.",
      .options = change_options,
      .min_args = 1,
      .max_args = CMD_MANY,

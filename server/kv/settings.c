@@ -30,7 +30,7 @@ struct node_settings {
     struct config now;            /* see shared_update() */
     struct shared_settings start; /* in effect when the node started */
     struct shared_settings held;  /* the values in `now` */
-    struct shared_settings old;   /* before the trial */
+    struct shared_settings old;   /* `held` without the changes on trial */
     /* the values from the last complete read of the keys */
     struct shared_settings read;
     struct shared_settings next;
@@ -93,14 +93,9 @@ static enum err apply_settings(struct node_settings *s,
  * succeeds. */
 static void save_settings(struct node_settings *s)
 {
-    struct shared_settings *file = &s->next;
-    enum err e;
+    enum err e = shared_save(s->trial_end_ms != 0 ? &s->old : &s->held,
+                             s->cfg.node->data_dir);
 
-    *file = s->held;
-    for (size_t i = 0; i < config_settings_len; i++)
-        if (s->trial_end_ms != 0 && setting_is_live(&config_settings[i]))
-            file->at[i] = s->old.at[i];
-    e = shared_save(file, s->cfg.node->data_dir);
     if (e != ERR_OK)
         log_error(LOG_NODE, "cannot save the shared settings in %s: %s",
                   s->cfg.node->data_dir, err_text(e));
@@ -164,11 +159,18 @@ static void log_changes(const struct shared_settings *before,
     }
 }
 
-/* p2p.networks cannot isolate the node, and a restart or an outage must not lift its prohibitions. */
-static void exempt_networks(struct node_settings *s)
+static bool can_isolate(const struct setting *it)
+{
+    return setting_is_live(it) &&
+           (strncmp(it->name, "peers.", strlen("peers.")) == 0 ||
+            strcmp(it->name, "topology.interval") == 0);
+}
+
+/* A restart or an outage must not lift a quota, a limit or a prohibition of p2p.networks. */
+static void exempt_from_trial(struct node_settings *s)
 {
     for (size_t i = 0; i < config_settings_len; i++)
-        if (strcmp(config_settings[i].name, "p2p.networks") == 0)
+        if (!can_isolate(&config_settings[i]))
             s->old.at[i] = s->held.at[i];
 }
 
@@ -184,8 +186,8 @@ static void begin_trial(struct node_settings *s)
     log_changes(&before, &s->held);
     if (s->trial_end_ms == 0)
         s->old = before;
-    exempt_networks(s);
-    if (is_isolated(s->cfg.node)) {
+    exempt_from_trial(s);
+    if (is_isolated(s->cfg.node) || are_same(&s->old, &s->held)) {
         s->trial_end_ms = 0;
     } else {
         s->trial_end_ms = loop_now_ms(s->cfg.node->loop) + TRIAL_MS;
@@ -254,9 +256,9 @@ static void take_key(const struct kv_entry *e, void *arg)
                 e->key, e->value);
 }
 
-/* After a start or a restore, the local keys may be old or empty, and must not remove a setting.
- * A node whose Raft has failed reads the leader's keys instead. */
-static bool has_unconfirmed_removal(const struct node_settings *s)
+/* After a start or a restore, the local keys may be old or empty, and must not change or remove a saved
+ * setting. A node whose Raft has failed reads the leader's keys instead. */
+static bool has_unconfirmed_change(const struct node_settings *s)
 {
     struct consensus_info info;
 
@@ -265,7 +267,8 @@ static bool has_unconfirmed_removal(const struct node_settings *s)
         info.state == CONSENSUS_FAILED)
         return false;
     for (size_t i = 0; i < config_settings_len; i++)
-        if (s->read.at[i].rank > 0 && s->next.at[i].rank == 0)
+        if (s->read.at[i].rank > 0 &&
+            !shared_is_same(&s->read.at[i], &s->next.at[i]))
             return !node_kv_is_current(s->cfg.kv);
     return false;
 }
@@ -275,7 +278,7 @@ static void end_read(void *arg)
 {
     struct node_settings *s = arg;
 
-    s->is_deferred = has_unconfirmed_removal(s);
+    s->is_deferred = has_unconfirmed_change(s);
     if (s->is_deferred) {
         if (!timer_is_active(s->timer))
             timer_start_repeat(s->timer, TICK_MS);

@@ -2,9 +2,9 @@
  *
  *     the keys change -> select those for this node (shared_settings.h) -> reconfigure modules
  *
- * New settings are on trial for two minutes. If this node loses its connections to all other
- * members during the trial, it restores the previous settings and retries later. Otherwise a wrong
- * value could isolate the node, so that it could never receive a corrected value.
+ * New values of peers.* and topology.interval are on trial for two minutes. If this node loses its
+ * connections to all other members during the trial, it restores the previous values and retries later.
+ * Otherwise a wrong value could isolate the node, so that it could never receive a corrected value.
  *
  * Thread: the loop. */
 #pragma once

@@ -140,6 +140,38 @@ test('shared settings apply after a restart, even while the others are offline',
   assert.deepEqual([threads.text, threads.source, threads.next], ['3', 'cluster', null]);
 });
 
+test('a new limit applies from the next start, but a setting on trial does not', async (t) => {
+  const [a] = await startCluster(t, 2);
+  const limits = { 'limits.download': '1MiB', 'store.quota': '1GiB', 'transfers.max_concurrent': '1' };
+  await set(a, '--all', 'peers.dead_after=40s', ...Object.entries(limits).map((pair) => pair.join('=')));
+  for (const [name, text] of Object.entries(limits)) await holds([a], name, text);
+  await a.stop();
+  const saved = readFileSync(join(a.dir, 'settings'), 'utf8').trim().split('\n').slice(1);
+  assert.deepEqual(Object.fromEntries(saved.map((line) => line.split(' '))), limits);
+  await a.restart({ samePort: true });
+  await untilLogged(a, 'peers.dead_after is 40s');
+  assert.doesNotMatch(a.log, /shared setting (limits|store|transfers)/);
+});
+
+test('old local keys do not replace a saved setting after a crash', async (t) => {
+  const [leader, a] = await startCluster(t, 2);
+  const write = (pair) =>
+    until('the setting is written', async () => (await a.cli(['config', 'set', '--all', pair])).code === 0);
+  await write('transfers.max_concurrent=8');
+  await untilSaved(a, 'transfers.max_concurrent 8');
+  await a.stopAndRestart({ samePort: true }); // saves the keys
+  await write('transfers.max_concurrent=1');
+  await untilSaved(a, 'transfers.max_concurrent 1');
+  leader.freeze(true);
+  await a.killAndRestart({ samePort: true });
+  await until('the old keys are loaded', async () =>
+    (await a.cli(['config', 'ls', '--shared'])).out.includes('transfers.max_concurrent'));
+  leader.freeze(false);
+  await write('images.grace=5m');
+  await untilLogged(a, 'images.grace is 5m');
+  assert.doesNotMatch(a.log, /shared setting transfers/);
+});
+
 test('a restored voter keeps its shared settings until it has the keys again', async (t) => {
   const [a, b] = await startCluster(t, 2);
   await set(a, '--all', 'p2p.networks=!192.0.2.0/24');
@@ -162,13 +194,14 @@ test('a restored voter keeps its shared settings until it has the keys again', a
 test('a node that loses all members after a change rolls it back until they return',
   async (t) => {
     const [a, b] = await startCluster(t, 2);
-    await set(a, '--all', 'peers.dead_after=40s', 'peers.ping_interval=20s');
+    await set(a, '--all', 'store.quota=1GiB', 'peers.dead_after=40s', 'peers.ping_interval=20s');
     await untilLogged(b, 'peers.dead_after is 40s');
     await holds([a, b], 'peers.dead_after', '40s');
     assert.equal((await a.api('GET', '/config')).trouble, null);
     await b.stop();
     await untilLogged(a, 'restored the previous settings');
     await holds([a], 'peers.dead_after', '12s');
+    assert.equal((await setting(a, 'store.quota')).text, '1GiB');
     assert.match((await a.api('GET', '/config')).trouble, /lost contact with all other members/);
     await b.restart({ samePort: true });
     await untilLogged(a, 'peers.dead_after is 40s', 2);
