@@ -6,6 +6,7 @@
 #include "documents/documents_int.h"
 #include "store/list.h"
 #include "store/named/superseded.h"
+#include "store/remove.h"
 
 #define QUEUE_MAX (1u << 20) /* bytes */
 #define REMOVALS_MAX 64      /* at once, so that they share a commit */
@@ -34,7 +35,6 @@ struct drop_run {
     struct map
         marks; /* of the entries in `values`, which must count only once */
     struct map values; /* hash -> struct superseded_value */
-    bool is_removing;  /* the maps no longer change */
     size_t next_value, removals;
 };
 
@@ -223,23 +223,29 @@ static void remove_values(struct drop_run *r)
         finish_run(r);
 }
 
-static void apply_guard(struct drop_run *r, const struct drop_guard *guard)
+static bool is_guarded(const struct hash *h, void *arg)
 {
-    for (size_t i = 0; i < guard->len; i++) {
-        const struct doc_write *w = &guard->writes[i];
-        struct superseded_value *v =
-            w->content == DOC_HELD ? map_get(&r->values, &w->hash) : NULL;
+    const struct drops *drops = arg;
 
-        if (v != NULL)
-            atomic_store(&v->is_needed, true);
+    LIST_FOREACH (it, next, &drops->guards) {
+        const struct drop_guard *g = LIST_ENTRY(it, struct drop_guard, node);
+
+        for (size_t i = 0; i < g->len; i++)
+            if (g->writes[i].content == DOC_HELD &&
+                hash_equal(&g->writes[i].hash, h))
+                return true;
     }
+    return false;
 }
 
+/* Every removal searches the guards, so batches of small values are not listed. */
 void drops_add_guard(struct docs *d, struct drop_guard *guard)
 {
-    list_push_back(&d->drops.guards, &guard->node);
-    if (d->drops.run != NULL && d->drops.run->is_removing)
-        apply_guard(d->drops.run, guard);
+    for (size_t i = 0; i < guard->len; i++)
+        if (guard->writes[i].content == DOC_HELD) {
+            list_push_back(&d->drops.guards, &guard->node);
+            return;
+        }
 }
 
 /* ---- examining ---------------------------------------------------------*/
@@ -302,9 +308,6 @@ static void examine_next_doc(struct drop_run *r)
     /* A change of the table can have moved a document past this run. */
     for (size_t i = 0; i < d->len; i++)
         d->drops.is_due |= has_work(d->at[i]);
-    r->is_removing = true;
-    LIST_FOREACH (it, next, &d->drops.guards)
-        apply_guard(r, LIST_ENTRY(it, struct drop_guard, node));
     remove_values(r);
 }
 
@@ -347,6 +350,7 @@ enum err drops_init(struct docs *d)
     enum err e = timer_new(d->cfg.loop, on_busy_time, d, &d->drops.busy_timer);
 
     list_init(&d->drops.guards);
+    store_set_guard(d->cfg.store, is_guarded, &d->drops);
     d->drops.has_leftovers = true; /* of the previous process */
     return e == ERR_OK ? timer_new(d->cfg.loop, on_run_time, d, &d->drops.timer)
                        : e;

@@ -494,7 +494,7 @@ enum err refs_settled(struct db *db, int64_t id)
  * no note is lost by a restart. Then each noted blob is checked within its gate, when
  * no add of it is under way. It is removed if it was here for documents alone, no
  * entry names it and it has no tag. With a computed hold, it becomes a cached file instead.
- * If it is being filled, it is checked again later.
+ * If it is being filled or is guarded (remove.h), it is checked again later.
  * The same job keeps the log of references short. */
 #define LOT 512
 #define RETRY_MS 10000
@@ -505,9 +505,10 @@ struct fade {
     struct store *store;
     struct timer *timer; /* checks again what could not be removed */
     bool is_running;
-    bool is_asked; /* while running: continue at the end */
-    bool has_left; /* notes up to `last` are left for later */
-    int64_t last;  /* note checked last */
+    bool is_asked;     /* while running: continue at the end */
+    bool has_left;     /* notes up to `last` are left for later */
+    bool is_retry_due; /* the next run begins with those notes */
+    int64_t last;      /* note checked last */
     struct refs_doubtful lot[LOT];
     size_t len, waiting;
 };
@@ -519,10 +520,7 @@ static void on_fade_timer(struct timer *t, void *arg)
     struct store *s = arg;
 
     (void)t;
-    if (!s->fade->is_running) {
-        s->fade->last = 0;
-        s->fade->has_left = false;
-    }
+    s->fade->is_retry_due = true;
     fade_start(s);
 }
 
@@ -533,10 +531,11 @@ static void end_fade(struct fade *f)
     if (!f->has_left)
         f->last = 0;
     if (!atomic_load(&f->store->is_closing)) {
+        /* Restarting the timer would let continuous writes postpone the retry forever. */
+        if (f->has_left && !timer_is_active(f->timer))
+            timer_start(f->timer, RETRY_MS);
         if (f->is_asked)
             fade_start(f->store);
-        else if (f->has_left)
-            timer_start(f->timer, RETRY_MS);
     }
     if (!f->is_running)
         cache_go_on(f->store);
@@ -623,6 +622,10 @@ void fade_start(struct store *s)
     f->is_asked = f->is_running;
     if (f->is_running || atomic_load(&s->is_closing))
         return;
+    if (f->is_retry_due) {
+        f->last = 0;
+        f->has_left = f->is_retry_due = false;
+    }
     f->is_running = true;
     next_lot(f);
 }

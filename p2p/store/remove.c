@@ -65,6 +65,12 @@ void store_set_holds(struct store *s, store_holds_fn *fn, void *arg)
     s->holds_arg = arg;
 }
 
+void store_set_guard(struct store *s, store_guard_fn *fn, void *arg)
+{
+    s->guard = fn;
+    s->guard_arg = arg;
+}
+
 enum store_hold remove_find_hold(const struct store *s, const struct hash *h)
 {
     return s->holds != NULL ? s->holds(h, s->holds_arg) : STORE_UNHELD;
@@ -383,7 +389,10 @@ static enum err delete_superseded(struct job *j, struct db *db)
 static bool is_busy(const struct remove_op *op, const struct blob *b)
 {
     bool is_open = b != NULL && table_is_used(b);
+    const struct store *s = op->job.store;
 
+    if (s->guard != NULL && s->guard(&op->hash, s->guard_arg))
+        return true;
     if (op->hold == STORE_HOLDS_UNKNOWN || (is_open && !blob_is_complete(b)))
         return true;
     if (op->kind != REMOVE_UNNEEDED && op->kind != REMOVE_SUPERSEDED)

@@ -62,3 +62,9 @@ enum remove_scope {
  *   ERR_CONFLICT  it has a tag, or is not a cached file */
 void remove_unneeded(struct store *s, const struct hash *h,
                      enum remove_scope scope, store_done_fn *done, void *arg);
+
+/* [loop] `fn` returns true for a blob to which a pending write is about to refer. Every removal of that
+ * blob fails with ERR_BUSY. No removal can come between an add and a guard that begins in the add's
+ * callback. `fn` NULL: no blob is guarded. */
+typedef bool store_guard_fn(const struct hash *h, void *arg);
+void store_set_guard(struct store *s, store_guard_fn *fn, void *arg);

@@ -108,6 +108,8 @@ struct store {
     void *listener_arg;
     store_holds_fn *holds;
     void *holds_arg;
+    bool (*guard)(const struct hash *h, void *arg); /* store_set_guard() */
+    void *guard_arg;
     store_lost_fn *lost;
     void *lost_arg;
     store_deleted_fn *on_deleted;

@@ -131,8 +131,6 @@ enum err superseded_check(struct db *db, const struct superseded_value *v)
     int64_t references = 0;
     enum err e = refs_count(db, &v->hash, &references);
 
-    if (atomic_load(&v->is_needed))
-        return ERR_CONFLICT;
     for (size_t at = 0; at < v->keys.len && e == ERR_OK;) {
         struct key_header header;
         struct slice key;

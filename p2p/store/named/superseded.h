@@ -9,7 +9,6 @@
  * the deletion counts the superseded entries of those keys again. */
 #pragma once
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -27,7 +26,6 @@ struct superseded_value {
     /* Only the entries of superseded_add_entry() count, and not all superseded ones of their keys.
      * The removal spares a new upload, and reports no event. */
     bool is_automatic;
-    atomic_bool is_needed; /* may be set during the removal, to prevent it */
 };
 
 /* [any] Note a superseded entry that names the value; each entry at most once. ERR_NOMEM */

@@ -6,6 +6,7 @@
 
 #include "documents/documents_int.h"
 #include "documents/live.h"
+#include "store/doc_refs.h"
 #include "transfers/smalls.h"
 
 TEST(docs, the_same_name_is_the_same_document)
@@ -279,6 +280,33 @@ static bool is_held(struct live_node *n, const struct hash *h)
     store_stat(n->store, h, on_stat, &e);
     RUN_UNTIL(n->world->loop, e != ERR_COUNT);
     return e == ERR_OK;
+}
+
+TEST(docs, a_replaced_value_stays_for_a_pending_write_of_the_same_bytes)
+{
+    struct doc_write copy = {
+        .key = slice_of("copy"), .content = DOC_HELD, .size = 40000};
+    struct answer a = {0};
+    struct doc *doc, *slow;
+    struct hash other;
+    struct world w;
+    struct live_node n;
+
+    world_open(&w);
+    live_node_open(&n, &w, 1, "");
+    doc = live_create(&n, "x").doc;
+    slow = live_create(&n, "slow").doc;
+    CHECK_OK(put_large(&n, doc, "k", 1, DOC_IF_ANY, &copy.hash));
+    slow->writer.is_renewing = true; /* delays its writes */
+    doc_write(slow, NULL, &copy, 1, on_err, &a);
+    CHECK_OK(put_large(&n, doc, "k", 2, DOC_IF_ANY, &other));
+    RUN_UNTIL(w.loop, !fade_is_running(n.store));
+    writer_renewed(slow, NULL);
+    RUN_UNTIL(w.loop, a.is_there);
+    CHECK_OK(copy.err);
+    CHECK(is_held(&n, &copy.hash));
+    live_node_close(&n);
+    world_close(&w);
 }
 
 TEST(docs, a_large_value_goes_with_the_entry_that_named_it)
