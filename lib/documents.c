@@ -7,6 +7,7 @@
 #include "blobs/traffic.h"
 #include "documents/documents.h"
 #include "documents/read.h"
+#include "documents/value.h"
 #include "documents/write.h"
 #include "lib/firn_int.h"
 #include "store/store.h"
@@ -428,80 +429,43 @@ enum firn_status firn_doc_delete(struct firn_node *node, const char *doc,
 struct value_call {
     struct node_call call;
     const char *doc, *key;
-    struct doc_item item;
-    struct patient *patient; /* while the value is fetched */
+    struct patient *patient; /* until the value is open */
     struct blob *blob;       /* the caller's reference */
 };
 
-static void on_value(enum err e, struct blob *b, void *arg)
-{
-    struct value_call *c = arg;
-
-    c->blob = b;
-    call_finish(&c->call, e);
-}
-
-static void on_fetched(enum err e, void *arg)
+static void on_value(enum err e, const struct doc_item *item, struct blob *b,
+                     void *arg)
 {
     struct value_call *c = (struct value_call *)patient_end(arg);
 
-    if (c == NULL)
+    if (c == NULL) {
+        blob_unref(b);
         return;
+    }
     c->patient = NULL;
-    if (e != ERR_OK) {
+    c->blob = b;
+    if (item == NULL && e == ERR_NOT_FOUND)
+        err_set(&c->call.em, "the document has no such key");
+    else if (item != NULL && !item->is_here)
         err_set(&c->call.em,
                 "the value is not on this node and could not be fetched: %s",
                 err_text(e));
-        call_finish(&c->call, e);
-        return;
-    }
-    store_get(c->call.node->engine->store, &c->item.hash, on_value, c);
-}
-
-static void fetch_value(struct value_call *c)
-{
-    struct doc *doc = find_doc(&c->call, c->doc);
-
-    if (doc == NULL)
-        return;
-    c->patient = patient_new(&c->call);
-    if (c->patient != NULL)
-        doc_fetch(doc, &c->item.hash, c->item.size, VALUE_WAIT_MS, on_fetched,
-                  c->patient);
-}
-
-static void on_item(enum err e, const struct doc_page *page, void *arg)
-{
-    struct value_call *c = arg;
-
-    if (e == ERR_OK && page->len == 0)
-        e = ERR_NOT_FOUND;
-    if (e == ERR_OK && atomic_load(&c->call.node->is_stopping))
-        e = ERR_CLOSED;
-    if (e != ERR_OK) {
-        if (e == ERR_NOT_FOUND)
-            err_set(&c->call.em, "the document has no such key");
-        call_finish(&c->call, e);
-        return;
-    }
-    c->item = page->items[0];
-    if (c->item.is_here)
-        store_get(c->call.node->engine->store, &c->item.hash, on_value, c);
-    else
-        fetch_value(c);
+    call_finish(&c->call, e);
 }
 
 static void value_run(struct node_call *call)
 {
     struct value_call *c = (struct value_call *)call;
     struct doc *doc = find_doc(call, c->doc);
-    struct slice key = slice_of_string(c->key);
+    struct patient *patient = doc != NULL ? patient_new(call) : NULL;
 
-    if (doc != NULL)
-        doc_get(doc, key, NULL, on_item, c);
+    if (patient == NULL)
+        return;
+    c->patient = patient;
+    doc_open_value(doc, slice_of_string(c->key), NULL, VALUE_WAIT_MS, on_value,
+                   patient);
 }
 
-/* The store answers soon; only a fetch takes long. */
 static void value_interrupt(struct node_call *call)
 {
     struct value_call *c = (struct value_call *)call;

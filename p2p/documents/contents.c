@@ -14,6 +14,7 @@
 #include "base/rng.h"
 #include "documents/documents_int.h"
 #include "documents/read.h"
+#include "transfers/pull.h"
 #include "transfers/smalls.h"
 #include "transfers/transfer.h"
 
@@ -56,6 +57,7 @@ struct content_want {
     bool is_overdue;   /* counts in contents.overdue */
     uint64_t transfer; /* its number; 0: none */
     struct transfer_watcher watch;
+    struct pull *pull; /* while a caller waits for the transfer; or NULL */
     struct list waits; /* struct content_wait */
     bool
         has_key; /* the content is wanted for this key alone, and only until it is superseded */
@@ -165,11 +167,42 @@ static void want_drop(struct content_want *w)
     free(w);
 }
 
+static void on_pull_gone(void *arg)
+{
+    ((struct content_want *)arg)->pull = NULL;
+}
+
+/* A pull lets the transfer pass the download queue. If it cannot be opened, the transfer keeps its
+ * place. For a paused or ended transfer, it would start a second one. */
+static void open_pull(struct content_want *w)
+{
+    const struct pull_config cfg = {.transfers = w->doc->docs->cfg.transfers,
+                                    .hash = w->hash,
+                                    .is_unordered = true,
+                                    .gone = on_pull_gone,
+                                    .arg = w};
+    struct transfer_info info;
+
+    if (w->pull == NULL && w->transfer != 0 && !list_is_empty(&w->waits) &&
+        transfer_get(cfg.transfers, w->transfer, &info) == ERR_OK &&
+        info.state < TRANSFER_PAUSED)
+        (void)!pull_open(&cfg, &w->pull);
+}
+
+static void close_pull(struct content_want *w)
+{
+    if (w->pull != NULL)
+        pull_close(w->pull);
+    w->pull = NULL;
+}
+
 static void content_wait_end(struct content_wait *cw, enum err e)
 {
     loop_defer_cancel(&cw->begin);
     list_remove(&cw->node);
     list_remove(&cw->of_all);
+    if (list_is_empty(&cw->want->waits))
+        close_pull(cw->want);
     cw->done(e, cw->arg);
     free(cw);
 }
@@ -233,6 +266,7 @@ static void on_transfer_done(struct transfer_watcher *watch, enum err e)
 
     doc->contents.transfers_len--;
     w->transfer = 0;
+    close_pull(w);
     doc_hold(doc); /* a waiting caller may delete the document */
     want_ended(w, e);
     docs_wake(doc->docs);
@@ -258,6 +292,7 @@ static enum err ask_transfer(struct content_want *w, const struct node_id *from)
                        &w->transfer);
     if (e == ERR_OK)
         c->transfers_len++;
+    open_pull(w);
     return e;
 }
 
@@ -486,6 +521,9 @@ static void want_ended(struct content_want *w, enum err e)
         doc->docs->stats.contents_failed++;
         if (e == ERR_NO_SPACE)
             mark_overdue(w);
+        /* Another peer cannot help if the store fails. */
+        if (e == ERR_NO_SPACE || e == ERR_IO || e == ERR_READ_ONLY)
+            want_answer(w, e);
         want_go(w);
     }
     if (was_probe)
@@ -805,7 +843,10 @@ void contents_close(struct doc *doc, bool is_deleted)
 
 static void on_fetch(struct defer *d)
 {
-    want_go(LIST_ENTRY(d, struct content_wait, begin)->want);
+    struct content_want *w = LIST_ENTRY(d, struct content_wait, begin)->want;
+
+    open_pull(w);
+    want_go(w);
 }
 
 void doc_fetch(struct doc *doc, const struct hash *h, uint64_t size,

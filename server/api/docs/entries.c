@@ -2,8 +2,7 @@
  *
  *   handle_doc_value   runs a job that finds the newest entry and opens its value
  *   value_answered     replies if the value is local or not needed;
- *                      otherwise runs a job that downloads the value
- *   fetch_answered     replies */
+ *                      otherwise runs the job again, now with time for a download */
 #include "server/api/docs/documents.h"
 
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include <time.h>
 
 #include "base/base64.h"
+#include "documents/value.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -52,7 +52,7 @@ struct doc_find_job {
     bool more;
 };
 
-/* Get the newest entry of a key, and its value if that is local. */
+/* Get the newest entry of a key, and its value. */
 struct doc_value_job {
     struct http_job job;
     struct doc_ref ref;
@@ -60,19 +60,11 @@ struct doc_value_job {
     bool has_author;
     struct node_id author;
     bool skips_value; /* do not open the value */
+    uint64_t wait_ms; /* for a download; 0: do not download */
     /* ---- */
+    bool has_item;        /* an error then concerns the value */
     struct doc_item item; /* without its key */
-    struct blob *blob;    /* the job's reference; NULL: incomplete */
-};
-
-/* Download a value that is not local yet. The errors are those of doc_fetch(). */
-struct doc_fetch_job {
-    struct http_job job;
-    struct doc_ref ref;
-    struct doc_item item; /* the entry, without its key */
-    uint64_t wait_ms;
-    /* ---- */
-    struct blob *blob; /* the job's reference */
+    struct blob *blob;    /* the job's reference; NULL: not opened */
 };
 
 /* ---- on the loop: a page ------------------------------------------------*/
@@ -174,44 +166,41 @@ static void find_release(void *arg)
 
 /* ---- on the loop: one value ---------------------------------------------*/
 
-static void value_opened(enum err e, struct blob *b, void *arg)
+static void value_opened(enum err e, const struct doc_item *item,
+                         struct blob *b, void *arg)
 {
     struct doc_value_job *v = arg;
 
-    /* A value that is incomplete, or was deleted since the lookup, counts as missing. */
-    if (e == ERR_OK && blob_is_complete(b) && job_is_open(&v->job))
+    if (item != NULL && job_is_open(&v->job)) {
+        v->has_item = true;
+        v->item = *item;
+        v->item.key = (struct slice){0};
         v->blob = b;
-    else
+    } else {
         blob_unref(b);
-    job_finish(&v->job, e == ERR_NOT_FOUND ? ERR_OK : e);
+    }
+    job_finish(&v->job,
+               e == ERR_TIMEOUT && v->has_item && v->wait_ms == 0 ? ERR_OK : e);
 }
 
 static void value_found(enum err e, const struct doc_page *page, void *arg)
 {
-    struct doc_value_job *v = arg;
-
-    if (e == ERR_OK && page->len == 0)
-        e = ERR_NOT_FOUND;
-    if (job_finish_early(&v->job, e))
-        return;
-    v->item = page->items[0];
-    v->item.key = (struct slice){0};
-    if (v->item.is_here && !v->skips_value)
-        store_get(v->job.node->store, &v->item.hash, value_opened, v);
-    else
-        job_finish(&v->job, ERR_OK);
+    value_opened(e, e == ERR_OK ? &page->items[0] : NULL, NULL, arg);
 }
 
 static void value_run(void *arg)
 {
     struct doc_value_job *v = arg;
     struct doc *doc = doc_ref_find(&v->job, &v->ref, ACL_READ);
+    const struct node_id *author = v->has_author ? &v->author : NULL;
 
     if (doc == NULL)
         job_finish(&v->job, ERR_NOT_FOUND);
+    else if (v->skips_value)
+        doc_get(doc, slice_of(&v->key), author, value_found, v);
     else
-        doc_get(doc, slice_of(&v->key), v->has_author ? &v->author : NULL,
-                value_found, v);
+        doc_open_value(doc, slice_of(&v->key), author, v->wait_ms, value_opened,
+                       v);
 }
 
 static void value_release(void *arg)
@@ -220,43 +209,6 @@ static void value_release(void *arg)
 
     buf_clear(&v->key);
     blob_unref(v->blob);
-}
-
-static void fetched_opened(enum err e, struct blob *b, void *arg)
-{
-    struct doc_fetch_job *f = arg;
-
-    if (job_is_open(&f->job))
-        f->blob = b;
-    else
-        blob_unref(b);
-    job_finish(&f->job, e);
-}
-
-static void fetched(enum err e, void *arg)
-{
-    struct doc_fetch_job *f = arg;
-
-    if (e == ERR_OK && job_is_open(&f->job))
-        store_get(f->job.node->store, &f->item.hash, fetched_opened, f);
-    else
-        job_finish(&f->job, e);
-}
-
-static void fetch_run(void *arg)
-{
-    struct doc_fetch_job *f = arg;
-    struct doc *doc = doc_ref_find(&f->job, &f->ref, ACL_READ);
-
-    if (doc == NULL)
-        job_finish(&f->job, ERR_NOT_FOUND);
-    else
-        doc_fetch(doc, &f->item.hash, f->item.size, f->wait_ms, fetched, f);
-}
-
-static void fetch_release(void *arg)
-{
-    blob_unref(((struct doc_fetch_job *)arg)->blob);
 }
 
 /* ---- http: a page -------------------------------------------------------*/
@@ -403,16 +355,12 @@ static void reply_value(struct call *c, const struct doc_item *it,
         add_headers(c, it);
 }
 
-static void fetch_answered(struct call *c)
+static void reply_value_error(struct call *c, const struct doc_value_job *v)
 {
-    struct doc_fetch_job *f = c->job;
-    enum err e = f->job.err;
+    enum err e = v->job.err;
 
-    if (e == ERR_OK) {
-        f->item.is_here = true;
-        reply_value(c, &f->item, f->blob);
-    } else if (!f->ref.is_known) {
-        reply_doc_err(c, &f->ref, SUBJECT_DOC);
+    if (!v->has_item || v->wait_ms == 0) {
+        reply_doc_err(c, &v->ref, SUBJECT_DOC_KEY);
     } else if (e == ERR_TIMEOUT || e == ERR_NOT_FOUND || e == ERR_UNREACHABLE) {
         reply_problem(c, PROBLEM_DOC_VALUE_MISSING, "%s",
                       e == ERR_TIMEOUT ? "no peer delivered the value in time"
@@ -420,13 +368,14 @@ static void fetch_answered(struct call *c)
                           ? "no online peer has the value"
                           : "no peer of the document is online");
     } else {
-        reply_err(c, e, SUBJECT_BLOB, &f->job.em);
+        reply_err(c, e, SUBJECT_BLOB, &v->job.em);
     }
 }
 
-static void fetch_value(struct call *c, const struct doc_item *it)
+static void start_value_job(struct call *c, uint64_t wait_ms);
+
+static void fetch_value(struct call *c)
 {
-    struct doc_fetch_job *f;
     uint64_t wait_ms = FETCH_WAIT_MS;
 
     if (!read_seconds(c, "timeout", 0, FETCH_WAIT_MAX_S, &wait_ms))
@@ -436,15 +385,7 @@ static void fetch_value(struct call *c, const struct doc_item *it)
                       "the value is not on this node");
         return;
     }
-    f = call_job(c, sizeof *f, fetch_run, fetch_release);
-    if (f == NULL)
-        return;
-    f->job.timeout_ms = 0;
-    doc_ref_init(&f->ref, c->args[0]);
-    f->job.reads_doc = f->ref.text;
-    f->item = *it;
-    f->wait_ms = wait_ms;
-    call_run_any(c, fetch_answered);
+    start_value_job(c, wait_ms);
 }
 
 /* A response to HEAD has no body, so the value need not be local. */
@@ -461,7 +402,7 @@ static void value_answered(struct call *c)
     char etag[ENTRY_ETAG_SIZE];
 
     if (v->job.err != ERR_OK) {
-        reply_doc_err(c, &v->ref, SUBJECT_DOC_KEY);
+        reply_value_error(c, v);
         return;
     }
     etag_of(&v->item, etag);
@@ -472,13 +413,13 @@ static void value_answered(struct call *c)
     else if (v->blob != NULL)
         reply_value(c, &v->item, v->blob);
     else
-        fetch_value(c, &v->item);
+        fetch_value(c);
 }
 
-void handle_doc_value(struct call *c)
+static void start_value_job(struct call *c, uint64_t wait_ms)
 {
     struct doc_value_job *v = call_job(c, sizeof *v, value_run, value_release);
-    uint64_t wait_ms;
+    uint64_t unused;
 
     if (v == NULL)
         return;
@@ -486,8 +427,16 @@ void handle_doc_value(struct call *c)
     v->job.reads_doc = v->ref.text;
     buf_init(&v->key, DOC_KEY_MAX);
     v->skips_value = c->is_head;
+    v->wait_ms = wait_ms;
+    if (wait_ms > 0)
+        v->job.timeout_ms = 0;
     if (read_doc_key(c, &v->key) &&
         read_author(c, &v->has_author, &v->author) &&
-        read_seconds(c, "timeout", 0, FETCH_WAIT_MAX_S, &wait_ms))
+        read_seconds(c, "timeout", 0, FETCH_WAIT_MAX_S, &unused))
         call_run_any(c, value_answered);
+}
+
+void handle_doc_value(struct call *c)
+{
+    start_value_job(c, 0);
 }
