@@ -117,6 +117,19 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     return page;
   };
 
+  await t.test('Pause all starts no queued download, and Resume all begins with the most urgent', async (tt) => {
+    const it = await fake(tt);
+    const page = await openTransfers(tt, it);
+    const changedBy = async (name, count) => {
+      await page.getByRole('button', { name }).click();
+      await until('all transfers are changed', () => it.asked.length === count);
+      return it.asked.splice(0).map(([id]) => Number(id.split('-')[1]));
+    };
+    for (const one of it.transfers.slice(2)) one.priority = 'normal';
+    assert.deepEqual(await changedBy('Pause all', 4), [8, 7, 6, 9]);
+    assert.deepEqual(await changedBy('Resume all', 5), [8, 9, 5, 6, 7]);
+  });
+
   await t.test('transfers: each in its tab, the queue in its order', async (tt) => {
     const it = await fake(tt);
     const now = Date.parse(it.transfers.find((x) => x.next_attempt).next_attempt) - 50_000;

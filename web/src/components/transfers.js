@@ -7,9 +7,10 @@ import {
 import { parseSpeed, speedHint, speedText } from '../lib/limits.js';
 import { holdOf, titleOf } from '../lib/names.js';
 import { reasonOf } from '../lib/failures.js';
-import { call } from '../api/client.js';
+import { call, callAll, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
+import { changeEach } from '../state/lists.js';
 import { whyNot } from '../state/login.js';
 import { now } from '../state/node.js';
 import { complain, curlButtons, go, hrefOf, say, units } from '../state/page.js';
@@ -178,15 +179,32 @@ const transferActions = (t) => [
   ...(isOver(t) ? [] : [restrict({ label: 'Cancel', danger: true, run: () => cancel(t) })]),
 ];
 
+/** Newest first. The page itself has only a part of a long queue. @type {(state: Rest.TransferState) => Promise<Rest.Transfer[]>} */
+const listAll = (state) => callAll((page) => routes.transfers({ ...page, state }));
+
+/** @type {(list: Rest.Transfer[], state: 'paused' | 'running', were: string) => Promise<void>} */
+const setEach = (list, state, were) =>
+  changeEach(list, were, ({ id }) => find(patchTransfer(id, { state }), 'transfer_ended', 'transfer_not_found'));
+
+/** The queue comes first, because each paused download would otherwise start the next one. */
+async function pauseAll() {
+  await setEach(await listAll('queued'), 'paused', 'paused');
+  await setEach(await listAll('running'), 'paused', 'paused');
+}
+
+/** The first ones take the free places, so the oldest of the highest priority come first. */
+async function resumeAll() {
+  const list = (await listAll('paused')).reverse();
+  await setEach(list.sort((a, b) => priorities.indexOf(b.priority) - priorities.indexOf(a.priority)), 'running', 'resumed');
+}
+
 /** Pauses all, or lets them go on when none runs. */
 export function PauseAll() {
   const active = inState(['running', 'queued']);
   const isPause = active.length > 0;
   const list = isPause ? active : inState(['paused']);
-  const press = () => list.forEach((t) =>
-    setState(t, isPause ? 'paused' : 'running', isPause ? 'Pausing' : 'Resuming'));
   return list.length > 0 && html`
-    <${Button} kind="small" scope=${scope} onClick=${press}>
+    <${Button} kind="small" scope=${scope} doing=${isPause ? 'Pausing' : 'Resuming'} onClick=${isPause ? pauseAll : resumeAll}>
       ${isPause ? 'Pause all' : 'Resume all'}<//>`;
 }
 

@@ -15,12 +15,14 @@ export const edit = (change) => change.finally(() => {
 
 /**
  * Changes one item after another. After a failure, the error says how many `were`, such as "deleted", before it.
- * @type {<Item>(items: Item[], were: string, change: (item: Item) => Promise<unknown>) => Promise<void>}
+ * With `nameOf`, it also names the item at which several have stopped.
+ * @type {<Item>(items: Item[], were: string, change: (item: Item) => Promise<unknown>, nameOf?: (item: Item) => string) => Promise<void>}
  */
-export async function changeEach(items, were, change) {
+export async function changeEach(items, were, change, nameOf) {
   for (const [done, item] of items.entries()) {
     await change(item).catch((error) => {
       const problem = asProblem(error);
+      if (nameOf && items.length > 1) problem.message += ` The action stopped at ${nameOf(item)}.`;
       if (done) problem.message += ` Before that, ${done} of ${items.length} ${done > 1 ? 'were' : 'was'} ${were}.`;
       throw problem;
     });

@@ -139,7 +139,7 @@ async function deleteFiles(chosen) {
   await changeEach(deletions, 'deleted', async (deletion) => {
     await edit(runDeletion(deletion));
     chooseFiles([deletion.file], false);
-  });
+  }, ({ file }) => titleOf(file));
   say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted${otherNames.length ? `, with ${count(otherNames.length, 'identical file')}` : ''}`);
 }
 
