@@ -4160,8 +4160,7 @@ paths:
       description: |
         Returns the newest value, across all authors or for one author. `Range` works as for
         blobs. A value that is not yet on this node is fetched from peers; if it does not arrive
-        within `timeout`, the response is `504` (`doc_value_missing`). If this node has no space
-        for the value, the response is `507`. `HEAD` never fetches:
+        within `timeout`, the response is `504` (`doc_value_missing`). `HEAD` never fetches:
         `X-Firn-State` shows whether the value is stored locally.
       parameters:
         - {$ref: "#/components/parameters/KeyEncoding"}

@@ -286,8 +286,8 @@ static const struct advice {
      "Give the peer's address with `firn connect ID@IP:PORT`."},
     {"peer_timeout", HIDE,
      "Check that the peer is running and that UDP traffic reaches it."},
-    {"doc_value_missing", HIDE,
-     "No connected node has the value now; use --timeout to wait longer."},
+    {"doc_value_missing", SHOW,
+     "Check this node with `firn doctor`, or use --timeout to wait longer."},
     {"no_space", SHOW,
      "`firn prune` deletes cached files, and `firn rm` deletes the files that "
      "you name. `firn uploads ls` lists unfinished uploads, which also take "

@@ -1032,7 +1032,7 @@ enum err doc_value_read(struct cli *c, const struct doc_value *v,
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = doc_problem(&reply, em);
-    return e != ERR_OK && reply.status == 507 ? ERR_NO_SPACE : e;
+    return e;
 }
 
 /* ---- firn docs get: into a file or a pipe ---- */

@@ -669,7 +669,7 @@ static enum err on_entry(const json_t *v, void *arg)
     e = read_entry(d, &em);
     if (e == ERR_NOT_FOUND) /* deleted since the list was made */
         return ERR_OK;
-    if ((e == ERR_TIMEOUT || e == ERR_NO_SPACE) && !d->is_long)
+    if (e == ERR_TIMEOUT && !d->is_long)
         return skip_entry(d, e, &em);
     if (e == ERR_OK)
         e = end_line(d);

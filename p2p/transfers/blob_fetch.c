@@ -380,7 +380,7 @@ static void finish_without_room(struct blob_fetch *bf)
             "no space left on the device: %" PRIu64 " of %" PRIu64
             " bytes remain to be fetched, but the free space is only %" PRIu64
             "%s",
-            bytes_to_come(bf), bf->size, store_room(s),
+            min_u64(bytes_to_come(bf), bf->size), bf->size, store_room(s),
             store_is_limited_by_quota(s) ? " because of store.quota" : "");
     finish_fetch(bf, ERR_NO_SPACE, &em);
 }

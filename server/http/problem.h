@@ -443,7 +443,7 @@
       "the peer is only slow, raise timeout_s.")                               \
     X(DOC_VALUE_MISSING, "doc_value_missing", 504, true,                       \
       "The value has not reached this node yet",                               \
-      "Check the connections with GET /api/v1/peers, or raise ?timeout.")      \
+      "Fix the cause that `detail` names, or raise ?timeout.")                 \
     X(NO_SPACE, "no_space", 507, true, "The node is out of storage space",     \
       "Delete blobs or unfinished uploads, free space on the disk of "         \
       "data_dir, or raise store.quota.")                                       \

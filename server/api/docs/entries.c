@@ -367,6 +367,14 @@ static void reply_value_error(struct call *c, const struct doc_value_job *v)
                       : e == ERR_NOT_FOUND
                           ? "no online peer has the value"
                           : "no peer of the document is online");
+    } else if (e == ERR_NO_SPACE) {
+        /* Clients skip a missing value, but end an export at an error of the store. */
+        reply_problem(c, PROBLEM_DOC_VALUE_MISSING,
+                      "this node has no space for the value %s",
+                      reply_space_limit(c));
+    } else if (e == ERR_IO || e == ERR_READ_ONLY) {
+        reply_problem(c, PROBLEM_DOC_VALUE_MISSING,
+                      "this node cannot store the value: %s", err_text(e));
     } else {
         reply_err(c, e, SUBJECT_BLOB, &v->job.em);
     }
