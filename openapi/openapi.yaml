@@ -2200,7 +2200,7 @@ paths:
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Image"}}
                   next: {$ref: "#/components/schemas/Next"}
-                  total: {type: integer, description: "With `brief`, the number of matching versions, including the omitted ones."}
+                  total: {type: integer, format: int64, description: "With `brief`, the number of matching versions, including the omitted ones."}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/image-history/{name}:
@@ -11074,9 +11074,9 @@ components:
           description: The number of downloads in each state that is not final. Absent in 0.7.0 and older.
           required: [queued, running, paused]
           properties:
-            queued: {type: integer, minimum: 0}
-            running: {type: integer, minimum: 0}
-            paused: {type: integer, minimum: 0}
+            queued: {type: integer, format: int64, minimum: 0}
+            running: {type: integer, format: int64, minimum: 0}
+            paused: {type: integer, format: int64, minimum: 0}
         totals:
           type: object
           required: [in, out]
