@@ -162,8 +162,12 @@ test('the progress of a folder has the right total', async (t) => {
     const ticket = await a.output(['send', '-q', 'many'], { cwd: makeFolder(tt, randomFiles(200, 30_000)) });
     const cwd = tempDir(tt);
     const slow = b.spawn(['get', ticket, '--max-rate', '200kB/s'], { cwd });
-    await until('a twentieth has arrived', async () => (await b.api('GET', '/transfers')).items
-      .some((one) => one.state === 'running' && one.bytes_done > 300_000));
+    const { id } = await until('a twentieth has arrived', async () => (await b.api('GET', '/transfers')).items
+      .find((one) => one.state === 'running' && one.bytes_done > 300_000));
+    // The client knows only the events, which lag behind the list by up to a second.
+    const events = b.transferEvents(id);
+    for (let i = 0; i < 3; i++) await events.next();
+    await events.return();
     slow.kill('SIGINT');
     assert.match((await slow.done).err, /Stopped at [1-9]\d? %/);
   });
