@@ -700,8 +700,9 @@ static const char page_top[] =
     "The other changes apply.\n"
     "\n"
     "If a node loses contact with all other nodes within two minutes of a "
-    "settings change, it reverts\n"
-    "to its previous settings until contact is restored. The last member of a "
+    "change to `peers.*` or\n"
+    "`topology.interval`, it reverts that change until contact is restored. "
+    "The last member of a "
     "cluster does not revert.\n"
     "Only the settings marked *shared* below can be set for the cluster.\n";
 
