@@ -79,7 +79,7 @@ struct quic {
     struct map by_token;          /* stateless reset token -> struct conn */
     struct map by_ip;             /* 16 bytes -> number of accepted ones */
     struct list conns;            /* not ended */
-    /* Those that were established here, by the first byte of the peer's id. */
+    /* The established connections, by the first byte of the peer's id. */
     struct list by_peer[UINT8_MAX + 1];
     size_t conns_len;
     size_t exempt_len;     /* of these; see overload_exempt() */

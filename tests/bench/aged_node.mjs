@@ -121,7 +121,7 @@ async function addTransfers({ node, peer }, count) {
   return { transfer: id };
 }
 
-/** What a node of the usual size has. @type {[what: string, count: number, step: Step][]} */
+/** The contents of a node of the usual size. @type {[what: string, count: number, step: Step][]} */
 const HISTORY = [
   ['configurations', 10, addConfigurations],
   ['image versions', 1000, addImageVersions],

@@ -273,7 +273,7 @@ static enum err search_tables(struct job *j)
 
 /* ---- rows and the answer ---------------------------------------------------*/
 
-/* What has gone meanwhile is left out. */
+/* The page omits blobs that were deleted after the search. */
 static enum err read_found(struct job *j, struct db *db)
 {
     struct find_op *op = to_find(j);

@@ -1,4 +1,4 @@
-/* Documents share one connection for their syncs with a peer. Those of a cluster also share the
+/* Documents share one connection for their syncs with a peer. A cluster's documents also share the
  * gossip neighbours of the first document. */
 #include "documents/documents_int.h"
 #include "gossip/gossip_int.h"
