@@ -52,6 +52,7 @@ static void store_last_report(const struct config_cleanup *c,
         return;
     r.is_checked = false;
     r.is_quiet = true;
+    r.announced_ms = 0;
     value = config_report_format(&r);
     if (value != NULL)
         consensus_write(c->consensus,

@@ -21,6 +21,8 @@
 /* A report that differs only in the output of a command is stored at most this often. That output
  * often contains the time. */
 #define OUTPUT_EVERY_MS 3600000
+/* See is_new_success(). This time covers the delays of a report, and the difference of two clocks. */
+#define RECENT_MS 30000
 
 struct own_report {
     char name[IMAGE_NAME_SIZE];
@@ -46,29 +48,39 @@ struct config_followers {
 
 /* ---- the followers of all nodes ---------------------------------------------*/
 
+/* Returns false if the follower has no host report. */
+static bool read_host_report(const struct config_followers *f, const char *name,
+                             const struct node_id *node, const char *path,
+                             struct config_report *out)
+{
+    char key[CONFIG_KEY_SIZE];
+    const struct host_report *found;
+
+    config_report_key(name, node, path, key);
+    found = host_reports_find(f->cfg.reports, node, key);
+    if (found == NULL || config_report_parse(found->value, out) != ERR_OK)
+        return false;
+    out->seen_ms = found->made_ms;
+    return strcmp(out->path, path) == 0;
+}
+
 bool config_followers_update(const struct config_followers *f, const char *name,
                              const struct node_id *node,
                              struct config_report *r)
 {
-    char key[CONFIG_KEY_SIZE];
-    const struct host_report *found;
     struct config_report live;
 
-    config_report_key(name, node, r->path, key);
-    found = host_reports_find(f->cfg.reports, node, key);
-    if (found == NULL || config_report_parse(found->value, &live) != ERR_OK ||
-        strcmp(live.path, r->path) != 0)
+    if (!read_host_report(f, name, node, r->path, &live))
         return false;
     r->is_outdated |=
         r->is_legacy && live.is_legacy && !config_report_is_live(r);
     if (!config_report_is_live(r))
         return false;
-    live.seen_ms = found->made_ms;
     live.reported_ms =
         config_report_repeats(&live, r)
             ? r->reported_ms
             : clock_wall_ms() -
-                  sub_or_zero(loop_now_ms(f->cfg.node->loop), found->made_ms);
+                  sub_or_zero(loop_now_ms(f->cfg.node->loop), live.seen_ms);
     *r = live;
     return true;
 }
@@ -117,20 +129,34 @@ void config_followers_walk(const struct config_followers *f, const char *name,
     host_reports_refresh(f->cfg.reports, walk_keys, w);
 }
 
-/* A report without a predecessor is no news, because one of the two nodes has just started. */
+/* A report can lack a predecessor because one of the two nodes has just started, which is no news.
+ * However, this node also misses the first report of a follower if the second one replaces it
+ * between two pushes or pulls. Only the follower's node can distinguish these cases. */
+static bool is_new_success(const struct config_report *r, struct slice old)
+{
+    uint64_t now_ms = clock_wall_ms();
+    struct config_report before;
+
+    if (r->is_quiet || r->failed != 0 || r->applied == 0)
+        return false;
+    if (config_report_parse(old, &before) == ERR_OK)
+        return r->applied != before.applied;
+    return r->announced_ms + RECENT_MS > now_ms &&
+           r->announced_ms < now_ms + RECENT_MS;
+}
+
 static void announce_outcome(struct host_report_watcher *w,
                              const struct host_report *now, struct slice old)
 {
     struct config_followers *f =
         LIST_ENTRY(w, struct config_followers, watcher);
-    struct config_report r, before;
+    struct config_report r;
     struct config_key key;
 
     if (!slice_equal(now->value, old) &&
         config_key_parse(slice_of_string(now->key), &key) == ERR_OK &&
         config_report_parse(now->value, &r) == ERR_OK &&
-        config_report_parse(old, &before) == ERR_OK && !r.is_quiet &&
-        r.failed == 0 && r.applied != 0 && r.applied != before.applied)
+        is_new_success(&r, old))
         f->cfg.news(CONFIG_APPLIED, key.name, r.applied, &now->node,
                     f->cfg.arg);
 }
@@ -235,12 +261,31 @@ static bool send_report(struct config_followers *f, const char *name,
     return is_sent;
 }
 
+/* Decide whether the host report `live` or a write of the key `stored` causes the event. The local
+ * copy of the key can lag behind the write for the previous report, so that report counts too. */
+static void assign_event(const struct config_followers *f, const char *name,
+                         const struct config_report *stored,
+                         struct config_report *live)
+{
+    struct config_report previous;
+
+    if (!read_host_report(f, name, &f->self, live->path, &previous))
+        return;
+    previous.is_on_trial &= previous.is_stopped;
+    live->is_quiet &= config_followers_must_store(f, stored, &previous);
+    if (live->applied == previous.applied)
+        live->announced_ms = previous.announced_ms;
+    else if (!live->is_quiet)
+        live->announced_ms = clock_wall_ms();
+}
+
 bool config_followers_take(struct config_followers *f, const char *name,
                            struct config_report *r)
 {
     const struct configuration *c = configs_find(f->cfg.configs, name);
     struct own_report *own = find_own(f, name, r->path);
     struct config_report live = *r;
+    bool may_need_write;
 
     if (own != NULL) {
         own->absent_ms = 0;
@@ -251,11 +296,13 @@ bool config_followers_take(struct config_followers *f, const char *name,
     if (c != NULL && config_report_is_live(r) &&
         !node_level_is_reached(f->cfg.node, FEATURE_LEVEL_RELEASES))
         r->applied = legacy_applied_number(&f->cfg, &c->stored, r);
-    live.reported_ms = 0;
-    live.is_quiet =
+    may_need_write =
         own == NULL || config_followers_must_store(f, r, &own->report);
+    live.reported_ms = 0;
+    live.is_quiet = may_need_write;
+    assign_event(f, name, r, &live);
     if (send_report(f, name, &live))
-        return live.is_quiet;
+        return may_need_write;
     if (config_report_is_live(r))
         r->health = FOLLOWER_UNREPORTED;
     return true;

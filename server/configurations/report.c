@@ -212,7 +212,8 @@ enum err config_report_parse(struct slice value, struct config_report *out)
         .is_outdated = stored_flag(root, "outdated"),
         .is_legacy = json_object_get(root, "outdated") == NULL,
         .is_quiet = stored_flag(root, "quiet"),
-        .reported_ms = stored_number(root, "time")};
+        .reported_ms = stored_number(root, "time"),
+        .announced_ms = stored_number(root, "announced")};
     stored_line(root, "path", out->path, sizeof out->path);
     config_report_set_error(out, stored_string(root, "error"));
     return out->path[0] != '\0' ? ERR_OK : ERR_PARSE;
@@ -236,7 +237,7 @@ char *config_report_format(const struct config_report *r)
 
     return stored_dump(json_pack(
         "{s:s, s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:s, s:I, s:s*, s:s*, s:s*, "
-        "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+        "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
         "path", r->path, "stages", (int)r->knows_stages, "once",
         (int)r->is_once, "applied", (json_int_t)r->applied, "failed",
         (json_int_t)r->failed, "attempt", (json_int_t)r->attempt, "counter",
@@ -248,5 +249,7 @@ char *config_report_format(const struct config_report *r)
         "checked", format_flag(r->is_checked), "stopped",
         format_flag(r->is_stopped), "quiet", format_flag(r->is_quiet),
         "presence", format_flag(r->has_presence), "outdated",
-        r->is_legacy ? NULL : json_boolean(r->is_outdated)));
+        r->is_legacy ? NULL : json_boolean(r->is_outdated), "announced",
+        r->announced_ms != 0 ? json_integer((json_int_t)r->announced_ms)
+                             : NULL));
 }

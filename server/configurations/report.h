@@ -45,7 +45,10 @@ struct config_report {
     bool is_quiet; /* another copy of the report has caused its event */
     char error[CONFIG_ERROR_MAX + 1];
     uint64_t reported_ms; /* wall clock */
-    uint64_t seen_ms;     /* not stored; as in struct rollout_target */
+    /* Only in a host report: when its own node announced `applied`; wall clock. 0: the node has not
+     * done so since its start, or a write of the key caused the event. */
+    uint64_t announced_ms;
+    uint64_t seen_ms; /* not stored; as in struct rollout_target */
 };
 
 /* Does the follower report each step? */

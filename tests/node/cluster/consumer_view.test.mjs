@@ -97,6 +97,45 @@ test('the clients of a consumer see another consumer', async (t) => {
   });
 });
 
+test('every node announces a success that directly follows the start of a follower', async (t) => {
+  const [member, a, b] = await startFleet(t, ['a', 'b']);
+  const { hash } = await configHelpers(t).put(member, 'app', { a: '1' });
+  for (const node of [a, b]) await until('the revision has arrived', async () => (await node.call('GET', '/api/v1/configs/app')).status === 200);
+  const follower = (path) => ({ path, stages: true, health: 'none' });
+  const succeed = (path) => report(b, 'app', { ...follower(path), revision: 1, hash });
+  const paths = ['/1', '/2', '/3', '/4', '/5'];
+
+  /** Records the events of each node. The returned function waits for a failure, and counts the successes before it. */
+  async function record(path) {
+    const cursors = await Promise.all([member, a, b].map(async (node) => [node, (await node.api('GET', '/events?wait=0')).next]));
+    await listen(t, a, 'config'); // a consumer polls the reports only for a client
+    return async () => {
+      await until('all reports have arrived', async () => (await a.api('GET', '/configs/app/followers')).items
+        .filter((it) => it.revision === 1 && it.health === 'none').length === paths.length);
+      await report(b, 'app', { ...follower(path), failed_revision: 1, error: 'the end of the recording' });
+      return Promise.all(cursors.map(([node, since]) => until('the failure is announced', async () => {
+        const news = (await node.api('GET', `/events?types=config&wait=0&since=${since}`)).events.map(({ data }) => data.news);
+        return news.includes('failed') && { applied: news.filter((it) => it === 'applied').length };
+      })));
+    };
+  }
+
+  const finish = await record('/end');
+  for (const path of paths) {
+    await report(b, 'app', follower(path));
+    await succeed(path);
+  }
+  assert.deepEqual(await finish(), Array(3).fill({ applied: paths.length }));
+
+  await t.test('a restart of its node is no success', async () => {
+    await b.stopAndRestart();
+    await until('the consumer has its keys', async () => (await clusterOf(b)).keys.state === 'ready');
+    const finishAgain = await record('/second-end');
+    for (const path of paths) await succeed(path);
+    assert.deepEqual(await finishAgain(), Array(3).fill({ applied: 0 }));
+  });
+});
+
 test('messages name what the user knows', async (t) => {
   const [member, a] = await startFleet(t, ['a']);
   const shown = async (node, ...args) => (await node.terminal(args, { columns: 160 })).screen;

@@ -314,8 +314,8 @@ async function configurations({ job, birch, hazel, ivy }) {
   await job.run('mkdir app; echo one >app/text; firn publish app app -m first');
   const followers = await all([hazel, ivy], (host) => host.spawn(FOLLOW));
   await job.until('/configs/app/rollout', { counts: { done: 2 } });
-  for (const name of ['hazel', 'ivy']) await streams[0].until({ news: 'applied', node_name: name });
-  await streams[1].until({ news: 'applied', node_name: 'hazel' });
+  // 0.7.0 can lose the event `applied` of a new follower, so only stop() requires those that it has sent.
+  await all(streams, (stream) => stream.until({ news: 'published' }));
   for (const stream of streams) await stream.stop();
 
   await job.run('echo two >app/text; firn publish app app --stages ring=first --settle 0 --wait');
