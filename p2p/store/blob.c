@@ -16,6 +16,7 @@
 #include "store/files.h"
 #include "store/pack/pack_file.h"
 #include "store/read/blob_pages.h"
+#include "store/read/content_cache.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -84,6 +85,7 @@ void blob_free(struct blob *b)
         return;
     unshape_blob(b);
     free(b->packed);
+    content_cache_release(b);
     ranges_clear(&b->held);
     ranges_clear(&b->checked);
     ranges_clear(&b->keep_held);

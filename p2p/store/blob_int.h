@@ -17,6 +17,7 @@
 #include "store/read/residency.h"
 #include "store/sparse/zero_list.h"
 
+struct cached_content;
 struct mapping;
 struct store;
 
@@ -124,6 +125,10 @@ struct blob {
     atomic_bool is_unreserved;   /* see blob_set_unreserved() */
     atomic_llong reserved_bytes; /* by unreserved writes, until they are held */
     atomic_bool is_doubted;      /* a flush found no room: blob_keep.c */
+
+    /* read/content_cache.c's; without the lock */
+    atomic_bool was_downloaded;
+    _Atomic(struct cached_content *) content; /* set at most once */
 };
 
 /* ---- state: blob.c ----------------------------------------------------------*/

@@ -13,6 +13,7 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "store/read/blob_read.h"
+#include "store/read/content_cache.h"
 #include "store/store.h"
 #include "transfers/pull.h"
 
@@ -611,10 +612,11 @@ static void unref_blob(void *blob)
     blob_unref(blob);
 }
 
-/* For a blob without a file. One write sends headers and bytes together. */
-static struct MHD_Response *from_memory(struct blob *b, struct byte_range r)
+/* `content` is verified, and belongs to the handle. One write sends headers and bytes together. */
+static struct MHD_Response *from_memory(struct blob *b, const uint8_t *content,
+                                        struct byte_range r)
 {
-    void *bytes = (void *)(uintptr_t)(blob_data(b) + r.begin);
+    void *bytes = (void *)(uintptr_t)(content + r.begin);
     struct MHD_Response *out =
         MHD_create_response_from_buffer_with_free_callback_cls(
             r.end - r.begin, bytes, unref_blob, b);
@@ -640,6 +642,21 @@ static struct MHD_Response *from_copy(struct blob *b, struct byte_range r)
     return out;
 }
 
+/* NULL: the range needs a reader. */
+static struct MHD_Response *from_short_range(struct blob *b,
+                                             struct byte_range r, bool is_head)
+{
+    const uint8_t *content = NULL;
+
+    if (blob_fd(b) < 0)
+        return from_memory(b, blob_data(b), r);
+    if (is_head)
+        return NULL;
+    if (r.end - r.begin == blob_size(b, NULL))
+        content = content_cache_get(b);
+    return content != NULL ? from_memory(b, content, r) : from_copy(b, r);
+}
+
 struct MHD_Response *blob_response(struct MHD_Connection *conn, struct blob *b,
                                    const struct blob_feed *feed,
                                    struct byte_range range)
@@ -650,12 +667,8 @@ struct MHD_Response *blob_response(struct MHD_Connection *conn, struct blob *b,
         return MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
     if (feed->reading == NULL && range.end - range.begin <= BLOCK_BYTES &&
         blob_is_checked(b, range.begin / TREE_GROUP, tree_groups(range.end))) {
-        struct MHD_Response *out = NULL;
+        struct MHD_Response *out = from_short_range(b, range, feed->is_head);
 
-        if (blob_fd(b) < 0)
-            out = from_memory(b, range);
-        else if (!feed->is_head)
-            out = from_copy(b, range);
         if (out != NULL)
             return out;
     }
