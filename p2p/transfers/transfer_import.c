@@ -121,11 +121,10 @@ void transfer_import_detach(struct transfer_importer *i)
 void transfers_fail_detached_imports(struct transfers *ts,
                                      const struct errmsg *em)
 {
-    LIST_FOREACH (it, tmp, &ts->transfers) {
-        struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+    LIST_FOREACH (it, tmp, &ts->imports) {
+        struct transfer *t = LIST_ENTRY(it, struct transfer, import_node);
 
-        if (t->import != NULL && t->importer == NULL &&
-            t->state < TRANSFER_COMPLETED)
+        if (t->importer == NULL && t->state < TRANSFER_COMPLETED)
             transfer_end(t, TRANSFER_FAILED, ERR_NOT_FOUND, em);
     }
 }
@@ -197,11 +196,11 @@ const struct transfer_import *transfers_find_import(struct transfers *ts,
                                                     struct hash *hash,
                                                     uint64_t *ended_ms)
 {
-    for (struct list *it = ts->transfers.prev; it != &ts->transfers;
+    for (struct list *it = ts->imports.prev; it != &ts->imports;
          it = it->prev) {
-        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, import_node);
 
-        if (t->import != NULL && t->state == TRANSFER_COMPLETED &&
+        if (t->state == TRANSFER_COMPLETED &&
             strcmp(t->import->saved.key, key) == 0) {
             *hash = t->hash;
             *ended_ms = t->ended_ms;
@@ -213,11 +212,11 @@ const struct transfer_import *transfers_find_import(struct transfers *ts,
 
 uint64_t transfers_find_image_import(struct transfers *ts, const char *image)
 {
-    for (struct list *it = ts->transfers.prev; it != &ts->transfers;
+    for (struct list *it = ts->imports.prev; it != &ts->imports;
          it = it->prev) {
-        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, import_node);
 
-        if (t->import != NULL && strcmp(t->import->saved.image, image) == 0)
+        if (strcmp(t->import->saved.image, image) == 0)
             return t->id;
     }
     return 0;
@@ -233,11 +232,11 @@ static bool is_same_import(const struct store_import *a,
 static bool is_imported_later(struct transfers *ts,
                               const struct transfer *failed)
 {
-    for (struct list *it = failed->node.next; it != &ts->transfers;
+    for (struct list *it = failed->import_node.next; it != &ts->imports;
          it = it->next) {
-        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, import_node);
 
-        if (t->import != NULL && t->state == TRANSFER_COMPLETED &&
+        if (t->state == TRANSFER_COMPLETED &&
             is_same_import(&t->import->saved, &failed->import->saved))
             return true;
     }
@@ -249,12 +248,12 @@ uint64_t transfers_failed_import_ms(struct transfers *ts)
     uint64_t latest_ms = 0;
 
     /* The newest come first, so that most failures need no search. */
-    for (struct list *it = ts->transfers.prev; it != &ts->transfers;
+    for (struct list *it = ts->imports.prev; it != &ts->imports;
          it = it->prev) {
-        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, import_node);
 
-        if (t->import != NULL && t->state == TRANSFER_FAILED &&
-            t->ended_ms > latest_ms && !is_imported_later(ts, t))
+        if (t->state == TRANSFER_FAILED && t->ended_ms > latest_ms &&
+            !is_imported_later(ts, t))
             latest_ms = t->ended_ms;
     }
     return latest_ms;

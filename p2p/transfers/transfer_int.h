@@ -70,6 +70,7 @@ struct transfers {
 
     /* The table, see transfers.c. */
     struct list transfers; /* oldest first */
+    struct list imports;   /* those with `import`; oldest first */
     struct list active;    /* those that have a place */
     struct list timed; /* those that may have a deadline or a next attempt */
     struct map by_id;
@@ -105,6 +106,7 @@ struct tag_put {
 
 struct transfer {
     struct list node;        /* in transfers.transfers, by age */
+    struct list import_node; /* in transfers.imports */
     struct queue_entry turn; /* while it waits for a place */
     struct list active_node; /* in transfers.active, while it has one */
     struct list timed_node;  /* in transfers.timed */

@@ -446,6 +446,7 @@ static void delete_transfer(struct transfer *t)
     struct transfers *ts = t->transfers;
 
     list_remove(&t->node);
+    list_remove(&t->import_node);
     list_remove(&t->timed_node);
     map_remove(&ts->by_id, &t->id);
     ts->ended_len--;
@@ -607,9 +608,12 @@ enum err transfers_add(struct transfer *t)
 {
     enum err e = map_set(&t->transfers->by_id, &t->id, t);
 
-    if (e == ERR_OK)
-        list_push_back(&t->transfers->transfers, &t->node);
-    return e;
+    if (e != ERR_OK)
+        return e;
+    list_push_back(&t->transfers->transfers, &t->node);
+    if (t->import != NULL)
+        list_push_back(&t->transfers->imports, &t->import_node);
+    return ERR_OK;
 }
 
 enum err transfer_start(struct transfers *ts, const struct transfer_request *rq,
@@ -835,6 +839,7 @@ static enum err init_table(struct transfers *ts)
     enum err e;
 
     list_init(&ts->transfers);
+    list_init(&ts->imports);
     list_init(&ts->active);
     list_init(&ts->timed);
     queue_init(&ts->queue);
