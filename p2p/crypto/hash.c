@@ -1,9 +1,11 @@
 #include "crypto/hash.h"
 
+#include <pthread.h>
 #include <sodium.h>
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/rng.h"
 #include "base/text.h"
 #include "crypto/tree.h"
 
@@ -46,6 +48,22 @@ static void write_hex(const uint8_t *bytes, size_t len, char *out)
         *out++ = digits[bytes[i] & 15];
     }
     *out = '\0';
+}
+
+static uint8_t map_secret[crypto_shorthash_siphashx24_KEYBYTES];
+
+static void draw_map_secret(void)
+{
+    rng_bytes(map_secret, sizeof map_secret);
+}
+
+void hash_map_key(const void *bytes, size_t len, struct hash *out)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    pthread_once(&once, draw_map_secret);
+    *out = (struct hash){0};
+    (void)crypto_shorthash_siphashx24(out->b, bytes, len, map_secret);
 }
 
 void hash_format(const struct hash *h, char out[static HASH_TEXT_SIZE])

@@ -30,6 +30,10 @@ bool hash_equal_secret(const struct hash *a, const struct hash *b);
 /* Hash of bytes in memory. For what comes in pieces see tree.h. */
 void hash_bytes(const void *bytes, size_t len, struct hash *out);
 
+/* A key for a map in memory, several times as fast as hash_bytes() for a short input. It has 128 bits,
+ * and depends on a secret of this process, so a peer cannot cause a collision. Never store or send it. */
+void hash_map_key(const void *bytes, size_t len, struct hash *out);
+
 /* 64 lower-case hex digits. */
 void hash_format(const struct hash *h, char out[static HASH_TEXT_SIZE]);
 

@@ -64,7 +64,7 @@ static struct catalogue_record *get_record(const struct map *records,
 {
     struct hash id;
 
-    hash_bytes(key, strlen(key), &id);
+    hash_map_key(key, strlen(key), &id);
     return map_get(records, &id);
 }
 
@@ -87,19 +87,28 @@ void catalogue_version_id(const char *name, const char *version,
     hash_bytes(text, (size_t)len, out);
 }
 
+static void make_list_id(const char *name, const char *version,
+                         struct hash *out)
+{
+    char text[2 * IMAGE_NAME_SIZE];
+    int len = snprintf(text, sizeof text, "%s/%s", name, version);
+
+    hash_map_key(text, (size_t)len, out);
+}
+
 static struct list *find_copies(const struct catalogue *c,
                                 const struct image *im)
 {
     struct hash id;
 
-    catalogue_version_id(im->name, im->version, &id);
+    make_list_id(im->name, im->version, &id);
     return map_get(&c->copies, &id);
 }
 
 static void list_id(const struct catalogue_record *r, struct hash *out)
 {
-    catalogue_version_id(r->image.name,
-                         r->kind == ENTRY_COPY ? r->image.version : "", out);
+    make_list_id(r->image.name, r->kind == ENTRY_COPY ? r->image.version : "",
+                 out);
 }
 
 static enum err link_copy(struct catalogue *c, struct catalogue_record *r)
@@ -167,7 +176,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     struct hash id;
 
     index_remove(c, r);
-    hash_bytes(r->key, strlen(r->key), &id);
+    hash_map_key(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
     verified_update(c, r);
     catalogue_touch(c, r);
@@ -250,7 +259,7 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (item->key.len > CATALOGUE_KEY_MAX ||
         memchr(item->key.ptr, '\0', item->key.len) != NULL)
         return ERR_OK; /* not a catalogue key */
-    hash_bytes(item->key.ptr, item->key.len, &id);
+    hash_map_key(item->key.ptr, item->key.len, &id);
     r = map_get(&c->by_key, &id);
     e = index_reserve(c);
     if (e == ERR_OK && r == NULL)
@@ -551,7 +560,7 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
     }
     if (is_found)
         e = update_record(c, &page->items[0]);
-    hash_bytes(k->key, k->len, &id);
+    hash_map_key(k->key, k->len, &id);
     r = map_get(&c->by_key, &id);
     if (e == ERR_OK && c->reads_own && doc != NULL &&
         !(is_found && r != NULL && r->is_guarded)) {
@@ -1188,7 +1197,7 @@ catalogue_next_lease(const struct catalogue *c, const char *name,
     struct hash id;
 
     if (previous == NULL)
-        catalogue_version_id(name, "", &id);
+        make_list_id(name, "", &id);
     head = previous != NULL ? previous->copies_head : map_get(&c->copies, &id);
     if (head == NULL)
         return NULL;
@@ -1302,7 +1311,7 @@ void catalogue_agreed(struct catalogue *c)
 
         if (r->seen == c->agreeing)
             continue;
-        hash_bytes(r->key, strlen(r->key), &id);
+        hash_map_key(r->key, strlen(r->key), &id);
         map_remove(&c->agreed, &id);
         c->is_sorted = false;
         verified_update(c, r);

@@ -199,7 +199,7 @@ struct catalogue_record *entry_ensure_channel(struct map *records,
     struct catalogue_record *r;
     struct hash id;
 
-    hash_bytes(key, strlen(key), &id);
+    hash_map_key(key, strlen(key), &id);
     r = map_get(records, &id);
     if (r != NULL || (r = calloc(1, sizeof *r)) == NULL)
         return r;

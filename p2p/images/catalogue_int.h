@@ -143,15 +143,15 @@ struct catalogue {
     struct hash cluster;   /* for which the records were verified */
     bool is_guarded;       /* see catalogue.h; set by each full read */
     struct node_id author; /* the author of this node's entries */
-    struct map by_key;     /* the hash of a key -> struct catalogue_record */
-    struct map agreed;     /* like `by_key`, for the channels in Raft */
+    struct map by_key; /* hash_map_key() of a key -> struct catalogue_record */
+    struct map agreed; /* like `by_key`, for the channels in Raft */
     struct map verified;   /* likewise; see catalogue_verified.c */
     struct map promotions; /* see lifecycle/promoted.c */
     /* Like `by_key`: signed versions that were deleted while a channel named them. */
     struct map deleted;
     struct timer *expiry_timer;
     uint64_t expiry_due_ms; /* by the loop's clock */
-    /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
+    /* make_list_id() -> struct list of COPY records; with the version "", of LEASE
      * records */
     struct map copies;
     unsigned agreeing;            /* numbers the reads of all Raft channels */

@@ -184,7 +184,7 @@ void verified_update(struct catalogue *c, const struct catalogue_record *r)
         report_unverified(c, r);
         return;
     }
-    hash_bytes(r->key, strlen(r->key), &id);
+    hash_map_key(r->key, strlen(r->key), &id);
     stored = map_get(&c->agreed, &id);
     if (stored == NULL)
         stored = map_get(&c->by_key, &id);

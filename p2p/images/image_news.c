@@ -70,7 +70,7 @@ static void note_channel(struct catalogue *c, const struct catalogue_record *r)
     struct reported_channel *ch;
     struct hash id;
 
-    hash_bytes(r->key, strlen(r->key), &id);
+    hash_map_key(r->key, strlen(r->key), &id);
     ch = map_get(&c->news.channels, &id);
     if (ch == NULL) {
         ch = calloc(1, sizeof *ch);

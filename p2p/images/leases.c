@@ -644,7 +644,7 @@ static void publish_lease(struct leases *l, struct lease *lease)
     node_id_hex(&l->cfg.self, self);
     snprintf(key, sizeof key, LEASE_KEY "%s/%s/%s/%s/", a->name, a->version,
              hash, self);
-    hash_bytes(key, strlen(key), &id);
+    hash_map_key(key, strlen(key), &id);
     r = map_get(&l->cfg.catalogue->by_key, &id);
     if (r != NULL && !r->is_read)
         r = NULL;

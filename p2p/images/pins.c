@@ -34,7 +34,7 @@ static bool has_entry(const struct catalogue *c, const char *key)
 {
     struct hash id;
 
-    hash_bytes(key, strlen(key), &id);
+    hash_map_key(key, strlen(key), &id);
     return map_get(&c->by_key, &id) != NULL;
 }
 

@@ -65,7 +65,7 @@ find_verified(const struct catalogue *c, const char *name, const char *channel)
     struct hash id;
 
     snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", name, channel);
-    hash_bytes(key, strlen(key), &id);
+    hash_map_key(key, strlen(key), &id);
     return map_get(&c->verified, &id);
 }
 

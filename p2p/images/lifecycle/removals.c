@@ -33,7 +33,7 @@ static const struct catalogue_record *find_record(const struct catalogue *c,
     struct hash key_hash;
 
     format_key(REMOVAL_KEY, id, key);
-    hash_bytes(key, strlen(key), &key_hash);
+    hash_map_key(key, strlen(key), &key_hash);
     return map_get(&c->by_key, &key_hash);
 }
 

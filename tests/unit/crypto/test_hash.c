@@ -112,3 +112,15 @@ TEST(hash, order_is_that_of_the_bytes)
     CHECK(hash_compare(&a, &a) == 0);
     CHECK(!hash_equal(&a, &b));
 }
+
+TEST(hash, a_map_key_depends_on_all_of_its_input_and_on_nothing_else)
+{
+    struct hash a = HASH_EMPTY, again = {0}, other, longer;
+
+    hash_map_key("copy/web/1/", 11, &a);
+    hash_map_key("copy/web/1/", 11, &again);
+    hash_map_key("copy/web/2/", 11, &other);
+    hash_map_key("copy/web/1/", 12, &longer);
+    CHECK(hash_equal(&a, &again));
+    CHECK(!hash_equal(&a, &other) && !hash_equal(&a, &longer));
+}
