@@ -21,6 +21,7 @@ export const EXCEPTIONS = {
   'files?q=absent': 'search',
   'docs?limit=1000': 'returns ten times as much',
   shares: 'returns ten times as much',
+  access: 'returns ten times as much',
   'cluster/members/{node}/drain': 'checks everything that the node holds',
 };
 
