@@ -37,7 +37,8 @@ static void reply_partly(struct call *c, const struct blob *b, enum problem p)
     char held[24];
 
     snprintf(held, sizeof held, "%" PRIu64, blob_held_bytes(b));
-    reply_problem(c, p, "only %s bytes of this blob are on this node", held);
+    reply_problem(c, p, "only %s bytes of this blob are on this node%s", held,
+                  blob_is_damaged(b) ? ", because its file was damaged" : "");
     reply_header(c, "X-Firn-State", "partial");
     reply_header(c, "X-Firn-Held-Bytes", held);
 }

@@ -84,6 +84,7 @@ test('damage that a reader finds is repaired, even after a restart', async (t) =
   await node.restart();
   await assert.rejects(node.getBytes(hash));
   await until('the damage is on record', async () => await stateOf(node, hash) === 'partial');
+  assert.match((await node.call('GET', `/api/v1/blobs/${hash}`)).body.detail, /because its file was damaged/);
   await node.kill9();
   // As if the repair had failed for want of a peer.
   await sql(node, 'DELETE FROM transfers');
