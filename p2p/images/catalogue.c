@@ -96,48 +96,53 @@ static void make_list_id(const char *name, const char *version,
     hash_map_key(text, (size_t)len, out);
 }
 
-static struct list *find_copies(const struct catalogue *c,
-                                const struct image *im)
+static const struct copy_list *
+find_copies(const struct catalogue *c, const char *name, const char *version)
 {
     struct hash id;
 
-    make_list_id(im->name, im->version, &id);
+    make_list_id(name, version, &id);
     return map_get(&c->copies, &id);
 }
 
 static void list_id(const struct catalogue_record *r, struct hash *out)
 {
-    make_list_id(r->image.name, r->kind == ENTRY_COPY ? r->image.version : "",
+    make_list_id(r->image.name, r->kind == ENTRY_LEASE ? "" : r->image.version,
                  out);
 }
 
 static enum err link_copy(struct catalogue *c, struct catalogue_record *r)
 {
-    struct list *head;
+    struct copy_list *l;
     struct hash id;
 
     list_id(r, &id);
-    head = map_get(&c->copies, &id);
-    if (head == NULL) {
-        head = malloc(sizeof *head);
-        if (head == NULL || map_set(&c->copies, &id, head) != ERR_OK) {
-            free(head);
+    l = map_get(&c->copies, &id);
+    if (l == NULL) {
+        l = calloc(1, sizeof *l);
+        if (l == NULL || map_set(&c->copies, &id, l) != ERR_OK) {
+            free(l);
             return ERR_NOMEM;
         }
-        list_init(head);
+        list_init(&l->records);
     }
-    list_push_back(head, &r->copies);
-    r->copies_head = head;
+    if (r->kind != ENTRY_IMAGE)
+        list_push_back(&l->records, &r->copies);
+    l->refs++;
+    r->copy_list = l;
     return ERR_OK;
 }
 
 static void unlink_copy(struct catalogue *c, struct catalogue_record *r)
 {
+    struct copy_list *l = r->copy_list;
     struct hash id;
 
     list_remove(&r->copies);
-    if (!list_is_empty(r->copies_head))
+    r->copy_list = NULL;
+    if (--l->refs > 0)
         return;
+    assert(list_is_empty(&l->records));
     list_id(r, &id);
     free(map_remove(&c->copies, &id));
 }
@@ -182,7 +187,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     catalogue_touch(c, r);
     news_note_dropped(c, r);
     trust_report_version(c, r);
-    if (r->copies_head != NULL)
+    if (r->copy_list != NULL)
         unlink_copy(c, r);
     mark_unsorted(c, r->kind);
     if (r->kind == ENTRY_CHANNEL)
@@ -205,7 +210,8 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
     entry_parse_key(r);
     r->known_ms = loop_now_ms(c->cfg.loop);
     e = map_set(&c->by_key, id, r);
-    if (e == ERR_OK && (r->kind == ENTRY_COPY || r->kind == ENTRY_LEASE))
+    if (e == ERR_OK && (r->kind == ENTRY_IMAGE || r->kind == ENTRY_COPY ||
+                        r->kind == ENTRY_LEASE))
         e = link_copy(c, r);
     if (e != ERR_OK) {
         drop_record(c, r);
@@ -414,18 +420,18 @@ static void finish_waits(struct catalogue *c, enum err e)
 static void drop_all(struct catalogue *c)
 {
     const struct catalogue_record *r;
-    struct list *head;
+    struct copy_list *l;
 
     for (size_t it = 0; (r = map_next(&c->by_key, &it, NULL)) != NULL;)
         catalogue_touch(c, r);
-    for (size_t it = 0; (head = map_next(&c->copies, &it, NULL)) != NULL;)
-        free(head);
-    map_clear(&c->copies);
     if (!c->is_closing)
         trust_withdraw_all(c);
     verified_clear(c);
     clear_records(&c->by_key);
     clear_records(&c->deleted);
+    for (size_t it = 0; (l = map_next(&c->copies, &it, NULL)) != NULL;)
+        free(l);
+    map_clear(&c->copies);
     index_clear(c);
     c->channels_len = c->nodes_len = 0;
     news_note_reset(c);
@@ -1168,43 +1174,57 @@ const struct catalogue_record *catalogue_copy(const struct catalogue *c,
     return r != NULL && hash_equal(&r->image.hash, &im->hash) ? r : NULL;
 }
 
+/* `l` and `previous` may be NULL. */
+static const struct catalogue_record *
+next_in_list(const struct copy_list *l, const struct catalogue_record *previous)
+{
+    const struct list *next;
+
+    if (l == NULL)
+        return NULL;
+    next = previous != NULL ? previous->copies.next : l->records.next;
+    return next != &l->records
+               ? LIST_ENTRY(next, const struct catalogue_record, copies)
+               : NULL;
+}
+
+static const struct catalogue_record *
+next_copy(const struct copy_list *l, const struct hash *hash,
+          const struct catalogue_record *r)
+{
+    do
+        r = next_in_list(l, r);
+    while (r != NULL && !(r->is_read && hash_equal(&r->image.hash, hash)));
+    return r;
+}
+
 const struct catalogue_record *
 catalogue_next_copy(const struct catalogue *c, const struct image *im,
                     const struct catalogue_record *previous)
 {
-    const struct list *head =
-        previous != NULL ? previous->copies_head : find_copies(c, im);
+    return next_copy(previous != NULL ? previous->copy_list
+                                      : find_copies(c, im->name, im->version),
+                     &im->hash, previous);
+}
 
-    if (head == NULL)
-        return NULL;
-    for (const struct list *it = previous != NULL ? previous->copies.next
-                                                  : head->next;
-         it != head; it = it->next) {
-        const struct catalogue_record *r =
-            LIST_ENTRY(it, const struct catalogue_record, copies);
+const struct catalogue_record *
+catalogue_next_copy_of_entry(const struct image *im,
+                             const struct catalogue_record *previous)
+{
+    const struct catalogue_record *entry =
+        LIST_ENTRY(im, const struct catalogue_record, image);
 
-        if (r->is_read && hash_equal(&r->image.hash, &im->hash))
-            return r;
-    }
-    return NULL;
+    assert(entry->kind == ENTRY_IMAGE && entry->copy_list != NULL);
+    return next_copy(entry->copy_list, &im->hash, previous);
 }
 
 const struct catalogue_record *
 catalogue_next_lease(const struct catalogue *c, const char *name,
                      const struct catalogue_record *previous)
 {
-    const struct list *head, *next;
-    struct hash id;
-
-    if (previous == NULL)
-        make_list_id(name, "", &id);
-    head = previous != NULL ? previous->copies_head : map_get(&c->copies, &id);
-    if (head == NULL)
-        return NULL;
-    next = previous != NULL ? previous->copies.next : head->next;
-    return next != head
-               ? LIST_ENTRY(next, const struct catalogue_record, copies)
-               : NULL;
+    return next_in_list(previous != NULL ? previous->copy_list
+                                         : find_copies(c, name, ""),
+                        previous);
 }
 
 const struct image *catalogue_entry(const struct catalogue *c, const char *name,

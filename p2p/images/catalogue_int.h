@@ -69,13 +69,18 @@ enum entry_kind {
 /* In a conflict, the higher value wins. */
 enum promotion { PROMOTED_NEVER, PROMOTED_EARLIER, PROMOTED_NOW };
 
+/* The COPY records of a version, or the LEASE records of a name. */
+struct copy_list {
+    struct list records;
+    size_t refs; /* those records, and the version's IMAGE records */
+};
+
 /* An entry of the document. */
 struct catalogue_record {
     enum entry_kind kind;
     char key[CATALOGUE_KEY_MAX + 1];
     struct hash value;
     uint64_t timestamp_us; /* of the entry */
-    bool is_read;          /* the value has arrived and is valid */
     bool is_missing;       /* the latest value has not arrived */
     bool is_own;           /* this node wrote the entry */
     unsigned seen;     /* number of the last full read that found the entry */
@@ -88,6 +93,13 @@ struct catalogue_record {
     struct list shortage, anticipated;
     bool is_fetched;   /* IMAGE: that review found a node that must fetch it */
     bool is_inherited; /* COPY: the replica is from a former cluster */
+    /* A survey of all versions reads the next four fields, so they share a cache line. */
+    bool is_read; /* the value has arrived and is valid */
+    /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE and REMOVAL, the
+     * node that added or deleted the image, or zero if unknown. */
+    struct node_id node;
+    struct copy_list *copy_list; /* IMAGE, COPY, LEASE */
+    struct list copies;          /* COPY, LEASE: in that list */
     /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
     /* CHANNEL, in `verified`: `image.hash` is the latest earlier content that was served. */
     struct image image;
@@ -97,9 +109,6 @@ struct catalogue_record {
     enum promotion promotion; /* IMAGE: current only during a conflict */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
-    /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE and REMOVAL, the
-     * node that added or deleted the image, or zero if unknown. */
-    struct node_id node;
     uint8_t weight;  /* NODE: see placement.h */
     size_t replicas; /* POLICY, AUTO, LATER: the number of replicas */
     char spread[IMAGE_WORD_SIZE];   /* POLICY, AUTO, LATER */
@@ -112,17 +121,14 @@ struct catalogue_record {
     bool is_full;                   /* NODE: no space for more replicas */
     uint64_t full_from; /* NODE: `is_full` applies from this size on; bytes */
     uint32_t epoch;     /* DRAIN: the membership that is drained */
-    /* COPY: in the list of the version's replicas. LEASE: in the list of the name's leases. */
-    struct list copies;
-    struct list *copies_head;       /* the head of that list */
-    char day[11];                   /* NODE: date of the entry, "2026-12-24" */
-    struct ranges boot;             /* BOOT */
-    uint64_t read_ms;               /* LEASE: wall clock */
-    struct use_report use;          /* LEASE */
-    bool has_overlay;               /* LEASE: of a consumer's overlay */
-    bool has_doubt;                 /* LEASE: such an overlay was deleted */
-    struct doubt *doubt;            /* DOUBT; owned */
-    struct progress_list *progress; /* PROGRESS; owned */
+    char day[11];       /* NODE: date of the entry, "2026-12-24" */
+    struct ranges boot; /* BOOT */
+    uint64_t read_ms;   /* LEASE: wall clock */
+    struct use_report use;              /* LEASE */
+    bool has_overlay;                   /* LEASE: of a consumer's overlay */
+    bool has_doubt;                     /* LEASE: such an overlay was deleted */
+    struct doubt *doubt;                /* DOUBT; owned */
+    struct progress_list *progress;     /* PROGRESS; owned */
     struct registered_overlay *overlay; /* OVERLAY; owned */
     char channel[IMAGE_NAME_SIZE];      /* CHANNEL: points to image.version */
     struct image_channel *state;        /* CHANNEL, if is_read; owned */
@@ -150,10 +156,8 @@ struct catalogue {
     /* Like `by_key`: signed versions that were deleted while a channel named them. */
     struct map deleted;
     struct timer *expiry_timer;
-    uint64_t expiry_due_ms; /* by the loop's clock */
-    /* make_list_id() -> struct list of COPY records; with the version "", of LEASE
-     * records */
-    struct map copies;
+    uint64_t expiry_due_ms;       /* by the loop's clock */
+    struct map copies;            /* make_list_id() -> struct copy_list */
     unsigned agreeing;            /* numbers the reads of all Raft channels */
     struct record_index images;   /* in the order of catalogue_next() */
     struct record_index by_hash;  /* the same records, by content */
@@ -340,6 +344,10 @@ const struct catalogue_record *catalogue_copy(const struct catalogue *c,
 const struct catalogue_record *
 catalogue_next_copy(const struct catalogue *c, const struct image *im,
                     const struct catalogue_record *previous);
+/* The same without a lookup. `im` must be a current entry of the catalogue, not a copy of one. */
+const struct catalogue_record *
+catalogue_next_copy_of_entry(const struct image *im,
+                             const struct catalogue_record *previous);
 
 /* Iterate in the same way over the leases on any version of this name. An entry whose value has
  * not arrived is included. */

@@ -27,7 +27,18 @@ static bool is_unreported_holder(const struct survey *s, const struct image *im,
                                  const struct node_id *node)
 {
     return survey_is_origin(im, node) && survey_is_new(s, im) &&
-           catalogue_next_copy(s->catalogue, im, NULL) == NULL;
+           catalogue_next_copy_of_entry(im, NULL) == NULL;
+}
+
+static bool is_reported_holder(const struct image *im,
+                               const struct node_id *node)
+{
+    const struct catalogue_record *r = NULL;
+
+    while ((r = catalogue_next_copy_of_entry(im, r)) != NULL)
+        if (node_id_equal(&r->node, node))
+            return true;
+    return false;
 }
 
 /* A node that refuses the version will never fetch it. */
@@ -170,7 +181,7 @@ void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
         bool is_unreported = is_unreported_holder(s, im, node);
         struct drain_item item;
 
-        if (!is_unreported && catalogue_copy(s->catalogue, im, node) == NULL)
+        if (!is_unreported && !is_reported_holder(im, node))
             continue;
         item = make_item(s, im, index);
         if (is_unreported)

@@ -216,7 +216,7 @@ bool survey_holders(struct survey *s, const struct image *im)
     bool is_on_consumer = false;
 
     s->holders_len = 0;
-    while ((r = catalogue_next_copy(s->catalogue, im, r)) != NULL) {
+    while ((r = catalogue_next_copy_of_entry(im, r)) != NULL) {
         size_t node = roster_find(&s->roster, &r->node);
 
         if (node != ROSTER_NONE)
