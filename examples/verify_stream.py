@@ -8,7 +8,7 @@ The files contain the bytes of the two directions of one stream. Content is
 written only after its check against the hash in the request.
 
 This is a second implementation in plain Python: slow, short, and independent of
-the C code. It was written from docs/protocol.md alone.
+the C code. It was written from docs/internals/protocol.md alone.
 """
 import hashlib
 import json

@@ -84,11 +84,11 @@ struct firn_node;
 /* Start a node with its data in `data_dir`, which is created if it is missing. A node that
  * used the directory before, also firnd, is continued: with its id, blobs and documents,
  * and the fetches that were not finished. The directory of a member or consumer keeps its
- * member list, access rule, shares and bans; see docs/library.md.
+ * member list, access rule, shares and bans; see docs/reference/library.md.
  *
  * `settings` are texts "NAME=VALUE", ended by NULL; NULL: none. Names and values are those
- * of docs/settings.md, except for those that docs/library.md lists as only for firnd. These
- * defaults differ from firnd's:
+ * of docs/reference/settings.md, except for those that docs/reference/library.md lists as only
+ * for firnd. These defaults differ from firnd's:
  *
  *     p2p.listen=0.0.0.0:0,[::]:0        a free port, mostly the same for a directory
  *     discovery.mdns.enabled=false       the node connects only to nodes that a ticket, a

@@ -1106,7 +1106,7 @@ paths:
         `Upload-Offset`, and `allocated` refers to the rest of the content.
 
         The body may also be a delta, which is compressed and can copy blocks from the base that
-        `getUploadBase` has listed. `docs/protocol.md` specifies it under "Delta uploads".
+        `getUploadBase` has listed. `docs/internals/protocol.md` specifies it under "Delta uploads".
       parameters:
         - {$ref: "#/components/parameters/TusResumable"}
         - {$ref: "#/components/parameters/UploadOffset"}
@@ -1930,7 +1930,7 @@ paths:
       description: |
         The top-level figures are those of this node. The figures of the other members come from
         the link records that they publish regularly, so the request queries no member.
-        `docs/files-reference.md` defines which requests count as a hit or a miss.
+        `docs/reference/files.md` defines which requests count as a hit or a miss.
       responses:
         "200":
           description: The figures of this node, of the cluster and of each member.
@@ -7059,7 +7059,7 @@ paths:
       tags: [users]
       summary: Identify the caller and the available login method
       parameters:
-        - {name: token_id, in: query, schema: {type: string}, description: "Requests `token_proof` for this token of the cluster; see `docs/protocol.md`."}
+        - {name: token_id, in: query, schema: {type: string}, description: "Requests `token_proof` for this token of the cluster; see `docs/internals/protocol.md`."}
       responses:
         "200":
           description: The login of this request.
@@ -7727,7 +7727,7 @@ components:
         application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
     BaseListing:
-      description: The listing, as `docs/protocol.md` specifies it under "Delta uploads".
+      description: The listing, as `docs/internals/protocol.md` specifies it under "Delta uploads".
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
       content:
         application/octet-stream: {schema: {type: string, format: binary}}

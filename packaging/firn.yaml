@@ -1,4 +1,4 @@
-# Settings of firnd. Every setting has a default; see firn.yaml(5) or docs/settings.md.
+# Settings of firnd. Every setting has a default; see firn.yaml(5) or docs/reference/settings.md.
 # firnd reads ~/.config/firn/firn.yaml or, if that is missing, /etc/firn/firn.yaml.
 # "firnd --check-config" checks the file.
 

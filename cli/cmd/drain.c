@@ -627,7 +627,7 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
             has_images ? "you start or add a node, free space, or change the "
                          "policy with `firn images copies`"
                        : "you resolve these causes or delete the items; "
-                         "docs/images-reference.md has the remedies",
+                         "docs/reference/images.md has the remedies",
             shell_word(name).text);
     return ERR_CONFLICT;
 }

@@ -1,4 +1,4 @@
-/* The rules of --exclude and --exclude-from, for senders and receivers. docs/files-reference.md
+/* The rules of --exclude and --exclude-from, for senders and receivers. docs/reference/files.md
  * describes them. exclude_parse.c reads the rules, exclude_match.c compares one rule with one path,
  * and exclude.c decides for the whole list.
  *

@@ -2,7 +2,7 @@
  * the file had. The caller decides when a stamp may stand for a hash.
  *
  * The files only save time, so no function fails: a missing, damaged or unwritable file has no
- * records. docs/files-reference.md describes their location.
+ * records. docs/reference/files.md describes their location.
  *
  * Thread: main; any thread may call stamp_table_find() and the functions of a stamp. */
 #pragma once

@@ -13,7 +13,7 @@
  *
  * The cache only saves time, so no function fails: a missing, damaged or unwritable cache knows no
  * files. Every function accepts NULL as such a cache. The cache does not know whether a node still
- * has the content. docs/files-reference.md describes its location and limits.
+ * has the content. docs/reference/files.md describes its location and limits.
  *
  * Thread: main opens and closes. Any thread may call the other functions, for distinct entries. */
 #pragma once

@@ -2,7 +2,7 @@
  *
  * consumer_rules.c has the table. Whatever the table does not allow is refused, so a new protocol
  * or type is closed to consumers until it has a row. A module may restrict an allowed type further,
- * for example to the consumer's own keys; docs/protocol.md, "Messages of consumers", has the details.
+ * for example to the consumer's own keys; docs/internals/protocol.md, "Messages of consumers", has the details.
  *
  * Thread: any; no state. */
 #pragma once

@@ -1,5 +1,5 @@
 /* Numbers with units, as people type them in settings, options and requests.
- * docs/settings.md lists the forms.
+ * docs/reference/settings.md lists the forms.
  *
  * A parser returns false and leaves `*out` unchanged if the string is malformed or
  * its value overflows. A fraction is rounded to the nearest byte or millisecond.

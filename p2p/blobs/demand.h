@@ -1,5 +1,5 @@
 /* Demand: a getter tells a complete holder which units it lacks, and the holder responds with a
- * grant (docs/protocol.md, "Demand"). This file has the formats and the request; ration.h has the
+ * grant (docs/internals/protocol.md, "Demand"). This file has the formats and the request; ration.h has the
  * holder's rules.
  *
  * Thread: the loop; the formats, any. */

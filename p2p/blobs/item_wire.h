@@ -1,5 +1,5 @@
 /* The formats of the encoded stream, which nodes of Firn use instead of the plain
- * stream of `/iroh-bytes/4` (docs/protocol.md, "Encoded blobs").
+ * stream of `/iroh-bytes/4` (docs/internals/protocol.md, "Encoded blobs").
  *
  * Thread: any; no state. */
 #pragma once

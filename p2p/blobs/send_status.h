@@ -1,5 +1,5 @@
 /* Status: a requester asks a provider what limits its responses on this connection
- * (docs/protocol.md, "Status"). This file has the format and the request; send_meter.h has
+ * (docs/internals/protocol.md, "Status"). This file has the format and the request; send_meter.h has
  * the provider's measurement.
  *
  * Thread: the loop. */

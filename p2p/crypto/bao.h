@@ -10,7 +10,7 @@
 
 /* The walk over a hash tree that gives a verified stream its order: parents
  * before children, left before right, only what leads to a selected chunk
- * (docs/protocol.md, "Blobs"). Encoder and decoder follow the same walk.
+ * (docs/internals/protocol.md, "Blobs"). Encoder and decoder follow the same walk.
  *
  * Selection: chunk c before the last is selected if it is in the set; the last
  * chunk is selected if the set has anything at or above it. So BAO_LAST_CHUNK

@@ -1,4 +1,4 @@
-/* Invitations and founder secrets as strings. docs/protocol.md, "Clusters", specifies both.
+/* Invitations and founder secrets as strings. docs/internals/protocol.md, "Clusters", specifies both.
  *
  * An invitation ("code") names the founder by its public key and contains the seed of a key that
  * members accept. A founder secret contains the founder's private key and the invitations that

@@ -55,7 +55,7 @@ bool node_addr_explain_relay(const struct node_addr *na, enum err e,
                              const char *dial_error, struct errmsg *em);
 
 /* Where a node may be found, as tickets of iroh have it: what follows the
- * node's id. docs/protocol.md, "Tickets", has the bytes.
+ * node's id. docs/internals/protocol.md, "Tickets", has the bytes.
  *
  * Thread: any; no state. */
 enum node_addr_layout {

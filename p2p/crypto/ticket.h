@@ -4,7 +4,7 @@
  *     node...      a node (iroh 0.35)
  *     endpoint...  a node (iroh 1.x)
  *
- * The text is the kind and the base32 of a postcard record; docs/protocol.md
+ * The text is the kind and the base32 of a postcard record; docs/internals/protocol.md
  * has the bytes. Tickets come from strangers: reading one takes bounded time
  * and memory, whatever it says. Like iroh, the reader ignores what follows
  * the record and does not insist on the order of addresses. Letters may be

@@ -1,4 +1,4 @@
-/* The formats of a delta upload. docs/protocol.md, "Delta uploads", is the specification.
+/* The formats of a delta upload. docs/internals/protocol.md, "Delta uploads", is the specification.
  *
  * Thread: any; constants only. */
 #pragma once

@@ -3,7 +3,7 @@
  * DNS messages on the group and port of mDNS, but not DNS-SD: queries ask for
  * PTR, answers hold SRV and TXT and, as additional records, the addresses, all
  * with TTL 0. Two generations that differ in the name of the service. Byte by
- * byte: docs/protocol.md, "Local discovery".
+ * byte: docs/internals/protocol.md, "Local discovery".
  *
  * Names are read with compression and without regard to case, and written
  * without. Every reader is bounded by the datagram, and each name in it by 255

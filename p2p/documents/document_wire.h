@@ -1,4 +1,4 @@
-/* The messages of a sync on the wire (docs/protocol.md, "Documents"), and
+/* The messages of a sync on the wire (docs/internals/protocol.md, "Documents"), and
  * ranges of entries in them.
  *
  * Thread: one at a time for frames and readers; the other functions have no

@@ -1,5 +1,5 @@
 /* The entry of a document: what is signed, by which keys, and its bytes on the
- * wire (docs/protocol.md, "Documents").
+ * wire (docs/internals/protocol.md, "Documents").
  *
  *     fill key, content, time --> entry_sign() --> store, peers
  *     from a peer --> entry_read() --> entry_check() --> store

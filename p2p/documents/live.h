@@ -89,7 +89,7 @@ bool live_has_strangers(const struct doc *doc);
 /* Continue delayed work. True: call it again soon. */
 bool live_look(struct doc *doc);
 
-/* ---- messages (docs/protocol.md, "Documents") --------------------------- */
+/* ---- messages (docs/internals/protocol.md, "Documents") --------------------------- */
 
 /* So many heads fit into a message of gossip. */
 #define LIVE_HEADS_MAX 90

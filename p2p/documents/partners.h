@@ -6,7 +6,7 @@
  *     any failure with a neighbour --after a growing pause--> waiting
  *
  * At most one sync runs with each node. If two nodes dial each other, the sync
- * of the lower id continues (docs/protocol.md, "Documents").
+ * of the lower id continues (docs/internals/protocol.md, "Documents").
  *
  *     when                                       with which node
  *     a node becomes a neighbour on the topic    that node

@@ -1,5 +1,5 @@
 /* The core of a sync: what to answer to a peer's message, so that both nodes
- * get the same entries (docs/protocol.md, "Documents").
+ * get the same entries (docs/internals/protocol.md, "Documents").
  *
  *     recon_begin                          the dialling side's first message
  *     recon_item, recon_value ..., recon_item_end, recon_compare

@@ -1,5 +1,5 @@
 /* One sync of one document with one peer, over `/iroh-sync/1`. Afterwards both
- * nodes have the newer entry of each key. docs/protocol.md, "Documents",
+ * nodes have the newer entry of each key. docs/internals/protocol.md, "Documents",
  * describes the messages and how ranges are compared.
  *
  *     session_dial(conn)                       session_accept(conn)

@@ -1,7 +1,7 @@
 /* Tickets of documents: one line of text with the document, nodes that have it,
  * and maybe the right to write.
  *
- *     "doc" || base32 of a postcard record        docs/protocol.md, "Documents"
+ *     "doc" || base32 of a postcard record        docs/internals/protocol.md, "Documents"
  *
  * A ticket for writing holds the document's secret: show it only to its user,
  * and never log it. Tickets come from strangers, so reading one takes limited

@@ -5,7 +5,7 @@
  *     gossip_join -> gossip_send, ops->received ... -> gossip_leave
  *
  * Speaks `/iroh-gossip/0` (iroh 0.35) and `/iroh-gossip/1` (0.90 and later);
- * docs/protocol.md, "Gossip", describes both. A topic keeps about five
+ * docs/internals/protocol.md, "Gossip", describes both. A topic keeps about five
  * neighbours. They pass messages on, and each node gets a message once.
  *
  * A node that knows the 32 bytes of a topic may join it, so they are as secret

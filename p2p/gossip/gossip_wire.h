@@ -1,5 +1,5 @@
 /* Messages of a topic: bytes to structs and back, and the limits of gossip.
- * docs/protocol.md, "Gossip", has the layout. `/iroh-gossip/0` puts the topic's
+ * docs/internals/protocol.md, "Gossip", has the layout. `/iroh-gossip/0` puts the topic's
  * id before each message, `/iroh-gossip/1` does not.
  *
  * A reader allocates nothing, and its results borrow from the bytes read.

@@ -1,6 +1,6 @@
 /* The core decides which peers to be connected to, and what to send them. Pure:
  * no I/O and no clock; an event goes in, and actions come out.
- * docs/protocol.md, "Nodes", has the messages.
+ * docs/internals/protocol.md, "Nodes", has the messages.
  *
  * Connections have unique numbers, not 0. The core knows the connections of
  * every protocol. Those of NODE_ALPN are control connections, of which each

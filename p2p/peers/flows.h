@@ -1,7 +1,7 @@
 /* Flows: the rates at which nodes send content to each other, with or without a link.
  *
  * Every node measures its own flows, but publishes them as a record only while a client of some
- * node watches the topology. See docs/protocol.md, "Flows".
+ * node watches the topology. See docs/internals/protocol.md, "Flows".
  *
  * Thread: the loop. */
 #pragma once

@@ -1,5 +1,5 @@
 /* A light consumer (members_is_light()) is a leaf of the mesh. It links to a few full members, and
- * receives the records of other leaves only on request. See docs/protocol.md, "Leaves".
+ * receives the records of other leaves only on request. See docs/internals/protocol.md, "Leaves".
  *
  * Thread: the loop. */
 #pragma once

@@ -1,4 +1,4 @@
-/* Messages of `/firn/node/1`: bytes to structs and back. docs/protocol.md,
+/* Messages of `/firn/node/1`: bytes to structs and back. docs/internals/protocol.md,
  * "Nodes", is the specification.
  *
  * A frame is: length varint (of the rest, at most NODE_FRAME_MAX), type varint,

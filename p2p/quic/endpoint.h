@@ -14,7 +14,7 @@
  *
  * An endpoint owns its UDP sockets, its connections and their streams. It
  * speaks QUIC v1 with TLS 1.3 and raw public keys both ways, as iroh does
- * (docs/protocol.md, "Transport"), without datagram frames, 0-RTT, session
+ * (docs/internals/protocol.md, "Transport"), without datagram frames, 0-RTT, session
  * tickets and multipath, and answers and sends DISCO pings so that
  * stock iroh 0.35 lets its packets in.
  *
@@ -172,7 +172,7 @@ struct quic_config {
 /* A suitable quic_config.threads: half of the usable cores, and at most eight. */
 size_t quic_default_threads(void);
 
-/* Fill in the values recommended in docs/protocol.md and design. */
+/* Fill in the values recommended in docs/internals/protocol.md and design. */
 void quic_config_defaults(struct quic_config *cfg);
 
 /* Bind and start.

@@ -1,4 +1,4 @@
-/* Settings as docs/protocol.md has them: only TLS 1.3, only raw keys, only
+/* Settings as docs/internals/protocol.md has them: only TLS 1.3, only raw keys, only
  * Ed25519; the server asks for the client's key and will not go on without.
  * Servers look at no name; clients send the one made from the server's id.
  * No session tickets: every handshake shows both keys. */

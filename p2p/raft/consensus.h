@@ -4,7 +4,7 @@
  *     -> consensus_close -> consensus_free
  *
  * A separate process runs Raft (process.h). Members use the protocol `/firn/raft/1` to exchange
- * Raft messages and to send requests to the leader; see docs/protocol.md, "Consensus".
+ * Raft messages and to send requests to the leader; see docs/internals/protocol.md, "Consensus".
  *
  * A write completes when a majority of the voters has it on disk. During a change of leader,
  * writes and strong reads wait and are sent again. No write is applied twice.

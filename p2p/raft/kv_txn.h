@@ -1,7 +1,7 @@
 /* The operations of a transaction, which are the value of the commands KV_TXN and KV_OWN_TXN.
  *
  * A transaction lists its conditions, then its deletions, then its writes. kv_apply() executes
- * them in that order. docs/protocol.md, "Consensus", specifies the encoding.
+ * them in that order. docs/internals/protocol.md, "Consensus", specifies the encoding.
  *
  * Thread: any; no state. */
 #pragma once

@@ -1,4 +1,4 @@
-/* Converts Raft messages between libraft's structs and the wire format. docs/protocol.md,
+/* Converts Raft messages between libraft's structs and the wire format. docs/internals/protocol.md,
  * "Consensus", is the specification.
  *
  * libraft trusts its input, so the decoder performs every check that libraft omits. The decoder

@@ -6,7 +6,7 @@
  * another server only while a dial or a connection needs it, and accepts only the dialled peers
  * from it. Only the home relay may use http:, have a local address, or receive the token.
  *
- * docs/protocol.md, "iroh relays", specifies the wire format.
+ * docs/internals/protocol.md, "iroh relays", specifies the wire format.
  *
  * Thread: the loop. */
 #pragma once

@@ -9,7 +9,7 @@
  * C's other addresses do not respond. If B fails, the next datagram opens another circuit. The
  * connection continues on the new circuit.
  *
- * docs/protocol.md, "Relays", specifies the wire format.
+ * docs/internals/protocol.md, "Relays", specifies the wire format.
  *
  * Thread: the loop, for every function and every callback. */
 #pragma once

@@ -1,7 +1,7 @@
 /* Documents on disk: entries in the order of the protocol, sums over any range of them,
  * and the references that keep their contents.
  *
- * The caller checks signatures. The store applies one rule (docs/protocol.md,
+ * The caller checks signatures. The store applies one rule (docs/internals/protocol.md,
  * "Documents"): within a document and an author the newer entry governs every key that
  * begins with its own.
  *

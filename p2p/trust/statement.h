@@ -1,4 +1,4 @@
-/* The text that a publisher signs. docs/configs-reference.md specifies it.
+/* The text that a publisher signs. docs/reference/configs.md specifies it.
  *
  * A statement is never sent or parsed. The signer and the verifier each build it from the fields
  * that they are about to use, so a signature cannot cover anything else.

@@ -1,5 +1,5 @@
 /* The requests with which a member lists, revokes or renews the tokens and invitations of another node,
- * and the items of the responses. docs/protocol.md, "Logins", specifies them. They contain no secret.
+ * and the items of the responses. docs/internals/protocol.md, "Logins", specifies them. They contain no secret.
  *
  * Thread: any; no state. */
 #pragma once

@@ -1,5 +1,5 @@
 /* The status that every stream and long poll reports: does the node's silence mean that nothing has
- * changed? docs/streams.md describes the contract.
+ * changed? docs/reference/streams.md describes the contract.
  *
  * Threads: as each function says. */
 #pragma once

@@ -90,7 +90,7 @@ void credentials_keep_public(struct credentials *s);
 uint64_t credentials_digest(const struct credentials *s,
                             enum credential_view view);
 
-/* Append the set as docs/protocol.md describes it. ERR_NOMEM, ERR_TOO_LARGE */
+/* Append the set as docs/internals/protocol.md describes it. ERR_NOMEM, ERR_TOO_LARGE */
 ERR_RESULT enum err credentials_write(const struct credentials *s,
                                       enum credential_view view,
                                       struct buf *out);

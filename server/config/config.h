@@ -295,7 +295,7 @@ ERR_RESULT enum err config_format(const struct config *c, size_t at,
 void config_env_name(const struct setting *s, char out[static CONFIG_ENV_SIZE]);
 
 /* The table of settings for people: for the terminal, and as the reference
- * page docs/settings.md.
+ * page docs/reference/settings.md.
  *
  * Thread: main. */
 /* A few lines for each setting. */

@@ -4,7 +4,7 @@
  * To add a setting, add a field to struct config (or to the config struct of the
  * module that uses it) and a row here. Then regenerate the reference page:
  *
- *     firnd --help-settings=markdown >docs/settings.md
+ *     firnd --help-settings=markdown >docs/reference/settings.md
  */
 #include "server/config/config.h"
 
@@ -689,7 +689,7 @@ static const char page_top[] =
     "\n"
     "Cluster-wide settings require a cluster created with `firn cluster new`, "
     "and a majority\n"
-    "of its [voters](kv.md) must be online. Most changes take effect "
+    "of its [voters](../kv.md) must be online. Most changes take effect "
     "immediately;\n"
     "`firn config set` lists the ones that require a restart of `firnd`. The "
     "dashboard shows the\n"

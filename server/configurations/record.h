@@ -4,7 +4,7 @@
  *     firn/configs/NAME/NODE             struct config_holding
  *     firn/followers/NAME/NODE/PATH_ID   struct config_report (report.h)
  *
- * docs/protocol.md, "Configurations", specifies the encoding. Any member can write these keys, so
+ * docs/internals/protocol.md, "Configurations", specifies the encoding. Any member can write these keys, so
  * the parsers trust nothing. They fail with ERR_PARSE, also if memory runs out.
  *
  * Thread: any; no state. */

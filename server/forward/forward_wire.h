@@ -1,5 +1,5 @@
 /* The codec of `/firn/http/1`, the protocol by which members of a cluster call each
- * other's REST interface. docs/protocol.md is the specification.
+ * other's REST interface. docs/internals/protocol.md is the specification.
  *
  * A stream carries one call. Each side sends a head, prefixed by its length as a
  * varint, and then the body up to the end of the stream.

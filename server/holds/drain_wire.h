@@ -1,4 +1,4 @@
-/* The messages of `/firn/drain/1`, which docs/protocol.md specifies. The readers trust nothing.
+/* The messages of `/firn/drain/1`, which docs/internals/protocol.md specifies. The readers trust nothing.
  *
  * Thread: any; no state. */
 #pragma once

@@ -1,5 +1,5 @@
 /* The encodings of this folder: a log line in a file, and the messages of `/firn/logs/1`.
- * docs/protocol.md is the specification.
+ * docs/internals/protocol.md is the specification.
  *
  * Thread: any; no state. */
 #pragma once

@@ -1,7 +1,7 @@
 /* The access rule: may this peer or API caller perform this action on this object?
  *
  * acl_check() is the only place that decides. Protocols and routes collect the inputs,
- * call it, and report its verdict in their own terms. docs/security.md shows
+ * call it, and report its verdict in their own terms. docs/reference/security.md shows
  * the rule as a table.
  *
  * Thread: any. The function is pure. */

@@ -1,5 +1,5 @@
 /* Consumers: members that read from the cluster and report only their own state. This module
- * identifies them and reports what this node has refused them. docs/security.md lists their limits.
+ * identifies them and reports what this node has refused them. docs/reference/security.md lists their limits.
  *
  * Thread: the loop. */
 #pragma once

@@ -1,5 +1,5 @@
 /* Finds the consumers that probably hold a blob, and are near another consumer. Light consumers do not
- * know each other, so a full member refers them (docs/protocol.md, "Demand").
+ * know each other, so a full member refers them (docs/internals/protocol.md, "Demand").
  *
  * Thread: the loop. */
 #pragma once

@@ -6,7 +6,7 @@
  *     any --a repeated job, or release_resume()--> RUNNING
  *     WAITING, HALTED --the hosts have recovered, and no stage remains--> RUNNING
  *
- * stages.h makes these decisions. docs/protocol.md, "Releases", specifies the encoding. Any full
+ * stages.h makes these decisions. docs/internals/protocol.md, "Releases", specifies the encoding. Any full
  * member can write a record, so the parser trusts nothing.
  *
  * Thread: any; no state. */

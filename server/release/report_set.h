@@ -1,4 +1,4 @@
-/* All reports of one node, and their encoding (docs/protocol.md, "Host reports"). Times are those of
+/* All reports of one node, and their encoding (docs/internals/protocol.md, "Host reports"). Times are those of
  * the local loop clock; a message has only ages.
  *
  * Thread: none of its own. */

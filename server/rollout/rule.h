@@ -2,7 +2,7 @@
  *
  *     firn/rollouts/NAME/CHANNEL
  *
- * docs/protocol.md, "Rollouts", specifies the value. Any full member can write it, so the parser
+ * docs/internals/protocol.md, "Rollouts", specifies the value. Any full member can write it, so the parser
  * trusts nothing.
  *
  * Thread: any; no state. A catalogue belongs to the loop. */

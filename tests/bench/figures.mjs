@@ -17,8 +17,8 @@ import { TABLES } from './published.mjs';
  */
 
 const DATA = new URL('figures.json', import.meta.url);
-const PLOT = new URL('../../docs/fleet.svg', import.meta.url);
-const PAGES = ['../../docs/benchmarks.md', '../../README.md'].map((path) => new URL(path, import.meta.url));
+const PLOT = new URL('../../docs/reference/fleet.svg', import.meta.url);
+const PAGES = ['../../docs/reference/benchmarks.md', '../../README.md'].map((path) => new URL(path, import.meta.url));
 const BLOCK = /(<!-- generated from tests\/bench\/figures.json: (\w+) -->\n).*?(?=<!-- end -->)/gs;
 const ROWS = Object.values(TABLES).flat();
 

@@ -87,7 +87,7 @@ async function runSeries(o) {
     }
   }
   if (failed.length > 0) throw new Error(`these sections failed, and keep their previous figures: ${failed.join(', ')}`);
-  note('check that the sentences of README.md and docs/benchmarks.md agree with their tables');
+  note('check that the sentences of README.md and docs/reference/benchmarks.md agree with their tables');
 }
 
 try {

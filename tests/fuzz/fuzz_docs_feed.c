@@ -76,7 +76,7 @@ static bool choose_upstream(unsigned attempt, struct node_id *out, void *arg)
     return true;
 }
 
-/* ---- the expected result, by docs/protocol.md -----------------------------*/
+/* ---- the expected result, by docs/internals/protocol.md -----------------------------*/
 
 struct feed_outcome {
     size_t entries;

@@ -3,7 +3,7 @@
 
     lint.py [ROOT]      prints what is wrong as FILE:LINE: text; exit 1 then
 
-Include arrows point down (docs/architecture.md); a foreign library is spoken
+Include arrows point down (docs/internals/architecture.md); a foreign library is spoken
 to in its own place only; dangerous calls are not made; what a header declares
 is explained there; only server/hosts merges the state of hosts; the client
 discards the error of a request only in a hint; nothing names the machine it
@@ -197,7 +197,9 @@ NAMED_FILE = re.compile(r"`(\w+(?:\.inc)?)(?:\.[ch]|\.\[ch\])?`")
 # Tests on a page: `node/cluster/cluster` "one title", "another title".
 CITED_TESTS = re.compile(r'`((?:node|unit)/[\w/-]+)`((?:,? "[^"]+")*)')
 PAGE_ANCHOR = re.compile(r"\]\(((?:[^)#:]*\.md)?)#([^)]+)\)")
-PRINTED_ANCHOR = re.compile(r"\b(docs/[\w-]+\.md)#([\w-]+)")
+PRINTED_ANCHOR = re.compile(r"\b(docs/[\w/-]+\.md)#([\w-]+)")
+LINKED_FILE = re.compile(r"\]\(([\w./-]+)(?:#[^)]*)?\)")
+PRINTED_PAGE = re.compile(r"(?<![\w-])(docs/[\w/-]+\.md)\b")
 LINK = re.compile(r"\[([^]]*)\]\([^)]*\)")
 
 COMMENT_OR_STRING = re.compile(
@@ -557,7 +559,7 @@ def check_cited_tests(tree, page, number, cell):
 def check_security_page(tree):
     """Each statement has a row that quotes its first words and names tests
     that exist."""
-    page, index = "docs/security.md", "tests/security-tests.md"
+    page, index = "docs/reference/security.md", "tests/security-tests.md"
     statements = security_statements(tree.texts.get(page, ""))
     untested = set(statements)
     for number, line in enumerate(tree.texts.get(index, "").split("\n"), 1):
@@ -612,6 +614,21 @@ def check_anchors(tree):
             if anchor not in [title.replace(" ", "-") for title in titles]:
                 tree.problem(path, line_of(text, match.start()),
                              f"no section {page}#{anchor}")
+
+
+def check_links(tree: Tree) -> None:
+    """The target of a link exists, and so does each page of the manual that a
+    program, the API's description, an alert or a comment names."""
+    for path, text in tree.texts.items():
+        if path.startswith(("tests/lint/test_", "tests/released/0.")):
+            continue
+        is_page = path.endswith(".md")
+        folder = os.path.dirname(path) if is_page else ""
+        for match in (LINKED_FILE if is_page else PRINTED_PAGE).finditer(text):
+            target = os.path.normpath(os.path.join(folder, match.group(1)))
+            if not os.path.exists(os.path.join(tree.root, target)):
+                tree.problem(path, line_of(text, match.start()),
+                             f"no file {target}")
 
 
 def check_places(tree):
@@ -686,8 +703,8 @@ def report_longest(tree):
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes, check_security_page,
-          check_page_paths, check_anchors, check_places, check_host_sources,
-          check_discarded_errors, check_conflict_markers]
+          check_page_paths, check_anchors, check_links, check_places,
+          check_host_sources, check_discarded_errors, check_conflict_markers]
 
 
 def main(argv):

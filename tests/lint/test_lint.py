@@ -248,7 +248,7 @@ class Lint(unittest.TestCase):
 
     def test_the_security_page_names_tests_that_exist(self):
         def page(cell):
-            return {"docs/security.md": "- It is safe.\n",
+            return {"docs/reference/security.md": "- It is safe.\n",
                     "tests/security-tests.md":
                         "| Statement | Test |\n|---|---|\n"
                         f"| It is … | {cell} |\n",
@@ -266,8 +266,8 @@ class Lint(unittest.TestCase):
 
     def test_each_security_statement_has_a_row_of_its_own(self):
         def pages(*quotes):
-            return {"docs/security.md":
-                        "- A [key](a.md)\n  is secret.\n- A key is long.\n\n"
+            return {"docs/reference/security.md":
+                        "- A [key](security.md)\n  is secret.\n- A key is long.\n\n"
                         "| Secret | Use |\n|---|---|\n| token | all |\n",
                     "tests/security-tests.md": "".join(
                         f'| {q} | `unit/base/b` "two" |\n' for q in quotes),
@@ -301,6 +301,15 @@ class Lint(unittest.TestCase):
                   "docs/b.md:1: no section docs/a.md" + "#nat")
         self.sees(page | {"scripts/x": "See docs/a.md" + "#nat.\n"},
                   "scripts/x:1: no section docs/a.md" + "#nat")
+
+    def test_an_address_of_a_page_that_has_moved(self):
+        page = {"docs/reference/a.md": "# A\n"}
+        self.passes(page | {"docs/b.md": "[x](reference/a.md)\n",
+                            "openapi/x.yaml": "See docs/reference/a.md.\n"})
+        self.sees(page | {"docs/b.md": "[x](a.md)\n"},
+                  "docs/b.md:1: no file docs/a.md")
+        self.sees(page | {"openapi/x.yaml": "See docs/a.md.\n"},
+                  "openapi/x.yaml:1: no file docs/a.md")
 
     def test_only_a_hint_discards_the_error_of_a_request(self):
         def client(name, statement):

@@ -412,7 +412,7 @@ static const struct cmd images_subcommands[] = {
          "\n"
          "Name the current version with --from, so that the command is safe\n"
          "to repeat. Without --from, it may only end a preload; see\n"
-         "docs/rollouts.md.\n"
+         "docs/reference/rollouts.md.\n"
          "\n"
          "  firn images rollback debian:stable --from 12.5",
      .options = promote_options,

@@ -1,4 +1,4 @@
-/* Joining a cluster with an invitation: `/firn/join/1`, see docs/protocol.md,
+/* Joining a cluster with an invitation: `/firn/join/1`, see docs/internals/protocol.md,
  * "Clusters". A "code" is the invitation as a string.
  *
  *     member   creates a code (members_invite), which a user copies to the joiner

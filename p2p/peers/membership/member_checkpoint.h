@@ -1,4 +1,4 @@
-/* Compaction of the member list. docs/protocol.md, "Checkpoints", gives the rules and the trust
+/* Compaction of the member list. docs/internals/protocol.md, "Checkpoints", gives the rules and the trust
  * model.
  *
  *     a voter proposes   CHECKPOINT  lists ended memberships on which no member depends

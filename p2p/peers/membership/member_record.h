@@ -1,5 +1,5 @@
 /* The encoding of a member record: its fields, followed by a member's signature.
- * members.h explains the records; docs/protocol.md ("Clusters") specifies them.
+ * members.h explains the records; docs/internals/protocol.md ("Clusters") specifies them.
  *
  * Thread: none of its own. */
 #pragma once

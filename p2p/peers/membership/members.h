@@ -31,7 +31,7 @@
  * A removed node cannot deliver records, because it has no links. A consumer has links, so its
  * records must be added with members_put_screened().
  *
- * docs/protocol.md, "Clusters", describes the encoding.
+ * docs/internals/protocol.md, "Clusters", describes the encoding.
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once

@@ -1,5 +1,5 @@
 /* Decides which HTTP requests for content count as a hit or a miss of the cache. The rules are in
- * docs/files-reference.md, "Hits and misses".
+ * docs/reference/files.md, "Hits and misses".
  *
  * Thread: any. */
 #pragma once

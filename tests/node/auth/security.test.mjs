@@ -1,4 +1,4 @@
-// Checks the statements of docs/security.md that no other test covers: encryption, the
+// Checks the statements of docs/reference/security.md that no other test covers: encryption, the
 // files that hold secrets, and the procedures that replace a secret.
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// docs/cli.md and the committed completion scripts are what firn prints.
+// docs/reference/cli.md and the committed completion scripts are what firn prints.
 // UPDATE=1 writes them again.
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
@@ -28,8 +28,8 @@ async function reference() {
   return text + '\n';
 }
 
-test('docs/cli.md holds the help as firn prints it', async () => {
-  const path = at('docs/cli.md');
+test('docs/reference/cli.md holds the help as firn prints it', async () => {
+  const path = at('docs/reference/cli.md');
   const old = readFileSync(path, 'utf8');
   const begin = old.indexOf(marks[0]) + marks[0].length;
   const end = old.indexOf(marks[1]);

@@ -22,7 +22,7 @@ const keyOf = (seed) =>
   createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' });
 const idOf = (key) => Buffer.from(createPublicKey(key).export({ format: 'jwk' }).x, 'base64url');
 
-/** The lines of `count` nodes that `member` has admitted and removed; see docs/protocol.md. */
+/** The lines of `count` nodes that `member` has admitted and removed; see docs/internals/protocol.md. */
 async function historyOf(member, count) {
   const blake3 = async (bytes) => Buffer.from((await member.addBytes(bytes)).hash, 'hex');
   const [, secret] = fileOf(member).match(/^secret (.*)/m);

@@ -205,7 +205,7 @@ describe('the Raft data of a former cluster', { concurrency: true }, () => {
     const raft = join(b.dir, 'raft');
     await until('the data is moved aside', () => existsSync(join(raft, 'former.1')));
 
-    // As in docs/cluster-reference.md.
+    // As in docs/reference/clusters.md.
     await b.quiet('cluster', 'leave');
     await b.quiet('cluster', 'new');
     await b.stop();

@@ -1,4 +1,4 @@
-// The conventions of docs/rest-reference.md. `applies` selects operations by their shape in openapi.yaml, and
+// The conventions of docs/reference/rest.md. `applies` selects operations by their shape in openapi.yaml, and
 // `check` tests one of them through a Trial. Rules that send only rejected requests come first,
 // because they can share one resource.
 

@@ -72,7 +72,7 @@ test('a generated TypeScript client runs the tutorial', async (t) => {
     startNode(t, { discovery: ['exchange'], name })));
 
   const { run, compile } = project(t, 'tutorial.mts');
-  // The same options as in docs/rest-reference.md.
+  // The same options as in docs/reference/rest.md.
   await run('openapi-typescript', started[0].url('/openapi.json'), '--default-non-nullable=false',
     '-o', 'firn.d.ts');
   const { tutorial } = await compile();
@@ -99,7 +99,7 @@ test('a client from hey-api uploads bytes and does a release', { skip: isNodeToo
   input.paths = Object.fromEntries(Object.entries(input.paths).filter(([, item]) =>
     Object.values(item).some(({ operationId }) => source.includes(`firn.${operationId}(`))));
   await createClient({ input, output: { path: join(dir, 'firn'), module: { extension: '.js' } },
-    // The same plugins as in docs/rest-reference.md.
+    // The same plugins as in docs/reference/rest.md.
     plugins: [{ name: '@hey-api/typescript', definitions: 'Firn{{name}}' }, '@hey-api/sdk'],
     logs: { level: 'silent', file: false } });
 

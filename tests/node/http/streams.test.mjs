@@ -1,4 +1,4 @@
-// Every stream and long poll of openapi.yaml keeps the contract of docs/streams.md.
+// Every stream and long poll of openapi.yaml keeps the contract of docs/reference/streams.md.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,6 +1,6 @@
 // A node of iroh's own multicast discovery, written from its description and not from
 // Firn's code: it announces an id, answers queries, sends queries, and keeps the
-// answers. The format is in docs/protocol.md, "Local discovery".
+// answers. The format is in docs/internals/protocol.md, "Local discovery".
 //
 //     const peer = await LanPeer.start(t, { id, addresses: ['127.0.0.1:8421'] });
 //     await until('it is heard', () => peer.heard(id));

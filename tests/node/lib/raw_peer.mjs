@@ -1,5 +1,5 @@
 // A peer that has the key of a stopped node and sends arbitrary messages: $RAW_PEER
-// (tests/tools/raw_peer.c). The encoders follow docs/protocol.md.
+// (tests/tools/raw_peer.c). The encoders follow docs/internals/protocol.md.
 
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -25,7 +25,7 @@ const invite = async (node, ...args) => await node.output(['cluster', ...args, '
 
 const formatIpv6 = (bytes) => new URL(`http://[${Buffer.from(bytes).toString('hex').match(/.{4}/g).join(':')}]`).host;
 
-/** The addresses of an invitation, read as docs/protocol.md describes it. */
+/** The addresses of an invitation, read as docs/internals/protocol.md describes it. */
 function addressesOf(invitation) {
   const bits = [...invitation.slice('join'.length)].map((c) =>
     'abcdefghijklmnopqrstuvwxyz234567'.indexOf(c).toString(2).padStart(5, '0')).join('');

@@ -198,7 +198,8 @@ function obstacle(commands) {
 
 const help = await helpTexts();
 const pages = Object.fromEntries(
-  ['README.md', ...readdirSync(top('docs')).filter((f) => f.endsWith('.md')).map((f) => `docs/${f}`)]
+  ['README.md', ...readdirSync(top('docs'), { recursive: true })
+    .filter((f) => f.endsWith('.md')).map((f) => `docs/${f}`)]
     .map((path) => [path, readFileSync(top(path), 'utf8')]));
 
 const examples = Object.entries(help).flatMap(([name, text]) => commandsOfHelp(text).map((c) =>

@@ -1,4 +1,4 @@
-// docs/metrics.md is generated from the metrics of a real node; UPDATE=1 rewrites it.
+// docs/reference/metrics.md is generated from the metrics of a real node; UPDATE=1 rewrites it.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import { until } from '../lib/wait.mjs';
 
 const inRepository = (path) => new URL(`../../../${path}`, import.meta.url);
 
-test('docs/metrics.md lists every metric', { skip }, async (t) => {
+test('docs/reference/metrics.md lists every metric', { skip }, async (t) => {
   // Some metrics exist only with TLS or in a cluster.
   let token;
   const node = await openNode(t, { before: async (first) => {
@@ -39,7 +39,7 @@ test('docs/metrics.md lists every metric', { skip }, async (t) => {
 | Name | Type | Description |
 |---|---|---|
 ${rows.toSorted().join('')}`;
-  const path = inRepository('docs/metrics.md');
+  const path = inRepository('docs/reference/metrics.md');
   if (process.env.UPDATE) writeFileSync(path, page);
   assert.equal(readFileSync(path, 'utf8'), page, 'run with UPDATE=1');
 });

@@ -1,5 +1,5 @@
 /* A document in memory, for tests of what reconciles: a sorted array and the
- * rule of docs/protocol.md, as plainly as they can be written. */
+ * rule of docs/internals/protocol.md, as plainly as they can be written. */
 #pragma once
 
 #include <stdlib.h>

@@ -418,7 +418,8 @@ TEST(config, a_secret_is_shown_to_nobody)
 TEST(config, the_reference_page_is_up_to_date)
 {
     size_t want_len, len;
-    uint8_t *want = test_read_file(FIRN_SOURCE "/docs/settings.md", &want_len);
+    uint8_t *want =
+        test_read_file(FIRN_SOURCE "/docs/reference/settings.md", &want_len);
     char *text = NULL;
     FILE *f = open_memstream(&text, &len);
 

@@ -27,7 +27,7 @@ static struct forward_request request(void)
     return r;
 }
 
-/* Assembled from the specification in docs/protocol.md. */
+/* Assembled from the specification in docs/internals/protocol.md. */
 static const uint8_t request_bytes[] =
     "\x24\x03GET\x06/a?b=1\x02me\x09node:read\x01\x05\x09"
     "bytes=0-9";

@@ -7,7 +7,7 @@
     node_wire.py --read HEX  show the frames in these bytes of a control stream
 
 Plain Python: slow, short, and independent of the C code. It was written from
-docs/protocol.md ("Nodes") and RFC 8032 alone.
+docs/internals/protocol.md ("Nodes") and RFC 8032 alone.
 """
 import hashlib
 import ipaddress
