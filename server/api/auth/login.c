@@ -88,10 +88,10 @@ bool caller_is_valid(struct api *api, const struct addr *listen,
 static bool find_session_caller(struct call *c)
 {
     struct caller *who = &c->caller;
-    const char *id = session_cookie(c);
+    char id[SESSION_ID_SIZE];
     struct user user;
 
-    if (id == NULL || strlen(id) >= sizeof who->session ||
+    if (!session_cookie(c, id) ||
         !session_find(access_users(api_access(c->api)), id,
                       c->config->http_session_timeout_ms, true, &user))
         return false;

@@ -80,8 +80,8 @@ json_t *json_scopes(unsigned scopes);
 /* The schema Token. */
 json_t *json_token(const struct access_token *t);
 
-/* The session id in the request's cookie, or NULL. */
-const char *session_cookie(const struct call *c);
+/* Copies the session id from the request's cookie. Returns false if there is none. */
+bool session_cookie(const struct call *c, char id[static SESSION_ID_SIZE]);
 
 /* Reply with status 429. `what` is "passwords" or "tokens". */
 void reply_wait(struct call *c, uint64_t wait_ms, const char *what);

@@ -227,17 +227,41 @@ static void cookie_name(const struct call *c, bool is_secure,
     snprintf(out, COOKIE_SIZE, "%sfirn-%.12s", is_secure ? "__Host-" : "", id);
 }
 
-const char *session_cookie(const struct call *c)
+/* Returns the value of the first cookie with this name, which ends at a semicolon, or NULL.
+ *
+ * Browsers also send the cookies of other applications on the host. libmicrohttpd 1.0 stops parsing
+ * at one that contains a space, a comma or JSON, and would miss a session behind it. */
+static const char *find_cookie(const struct call *c, bool is_secure)
 {
     char name[COOKIE_SIZE];
-    const char *value;
+    size_t len;
 
-    cookie_name(c, true, name);
-    value = MHD_lookup_connection_value(c->conn, MHD_COOKIE_KIND, name);
-    if (value != NULL || api_is_guarded(c->api, c->listen))
-        return value;
-    cookie_name(c, false, name);
-    return MHD_lookup_connection_value(c->conn, MHD_COOKIE_KIND, name);
+    cookie_name(c, is_secure, name);
+    len = strlen(name);
+    for (const char *at = call_header(c, "Cookie"); at != NULL;
+         at = strchr(at, ';')) {
+        at += strspn(at, "; \t");
+        if (strncmp(at, name, len) == 0 && at[len] == '=')
+            return at + len + 1;
+    }
+    return NULL;
+}
+
+bool session_cookie(const struct call *c, char id[static SESSION_ID_SIZE])
+{
+    const char *value = find_cookie(c, true);
+    size_t len;
+
+    if (value == NULL && !api_is_guarded(c->api, c->listen))
+        value = find_cookie(c, false);
+    if (value == NULL)
+        return false;
+    len = strcspn(value, "; \t");
+    if (len >= SESSION_ID_SIZE)
+        return false;
+    memcpy(id, value, len);
+    id[len] = '\0';
+    return true;
 }
 
 /* If `id` is empty, the cookie is deleted. Behind a proxy, the Origin header shows whether

@@ -6,6 +6,7 @@ import { before, test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { PASSWORD, setPassword } from '../lib/login.mjs';
 import { Raw, answers, exchange } from '../lib/raw.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { timed } from '../lib/speed.mjs';
@@ -59,9 +60,6 @@ test('bodies that two readers could see differently are refused', async () => {
     'Content-Length: 4\r\nContent-Length: 5',
     'Content-Length: 4\r\nContent-Length: 4',
     'Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked',
-    'Transfer-Encoding: xchunked',
-    'Transfer-Encoding: gzip, chunked',
-    'Transfer-Encoding: identity',
     'Content-Length : 4',
     'Transfer-Encoding\t: chunked',
     'X-Bad Name: 1',
@@ -71,6 +69,13 @@ test('bodies that two readers could see differently are refused', async () => {
     const answer = await post(headers);
     refused(answer, 400, 'bad_request');
     assert.equal(answer.headers.connection.toLowerCase(), 'close', headers);
+  }
+  // libmicrohttpd 1.0.10 refuses an unknown coding itself, with 501.
+  for (const coding of ['xchunked', 'gzip, chunked', 'identity']) {
+    const answer = await post(`Transfer-Encoding: ${coding}`);
+    refused(answer, answer.headers['content-type'] === undefined && answer.status === 501 ? 501 : 400,
+      'bad_request');
+    assert.equal(answer.headers.connection.toLowerCase(), 'close', coding);
   }
   refused(await ask(`POST /api/v1/blobs HTTP/1.0\r\n${host()}` +
     'Transfer-Encoding: chunked\r\n\r\n'), 400, 'bad_request');
@@ -173,6 +178,25 @@ test('an allowed origin may read, and is asked before', async (t) => {
   assert.equal(early.headers['access-control-allow-origin'],
     'https://app.example');
   assert.ok(Date.parse(early.headers.date) > 0);
+});
+
+test('a session is found among the malformed cookies of other applications', async (t) => {
+  const own = await Firnd.start(t);
+  await setPassword(own);
+  const login = await own.call('POST', '/api/v1/session', { json: { password: PASSWORD } });
+  const [session] = login.headers.get('set-cookie').split(';');
+  const [name] = session.split('=');
+  const statusWith = async (cookies) => (await exchange(own.http,
+    `GET /api/v1/node HTTP/1.1\r\nHost: ${own.http}\r\nCookie: ${cookies}\r\n${END}`))[0].status;
+
+  for (const other of ['a=b', 'state={"a":1,"b":"c"}', 'seen=Mon, 4 Jan', 'user="a b"', 'path=c:\\x', 'nameless',
+    'quote="', 'empty=', `${name}x=1`, `x${name}=1`]) {
+    for (const cookies of [`${other}; ${session}`, `${session}; ${other}`, `${other};${session}`])
+      assert.equal(await statusWith(cookies), 200, cookies);
+  }
+  for (const cookies of ['', ';', name, `${name}=`, `x${session}`, `a=${session}`, `${session}x`,
+    session.slice(0, -1), session + 'x'.repeat(5000)])
+    assert.equal(await statusWith(cookies), 401, cookies);
 });
 
 test('targets are decoded strictly and lead nowhere else', async () => {
@@ -308,7 +332,7 @@ test('chunked uploads, and chunks that are none', async () => {
   const ok = await post('3\r\nabc\r\n4\r\ndefg\r\n0\r\n\r\n');
   assert.equal(ok.status, 201);
   assert.equal(JSON.parse(ok.body).size, 7);
-  // Clients do not send extensions, and newer versions of the library refuse them.
+  // Clients do not send extensions, and libmicrohttpd 1.0.1 refuses them.
   // They must never change the content.
   const extended = await post('3\r\nabc\r\n4;x=y\r\ndefg\r\n0\r\n\r\n');
   if (extended.status === 400) refused(extended, 400);
