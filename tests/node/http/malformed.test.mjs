@@ -190,7 +190,7 @@ test('a session is found among the malformed cookies of other applications', asy
     `GET /api/v1/node HTTP/1.1\r\nHost: ${own.http}\r\nCookie: ${cookies}\r\n${END}`))[0].status;
 
   for (const other of ['a=b', 'state={"a":1,"b":"c"}', 'seen=Mon, 4 Jan', 'user="a b"', 'path=c:\\x', 'nameless',
-    'quote="', 'empty=', `${name}x=1`, `x${name}=1`]) {
+    'quote="a', 'empty=', `${name}x=1`, `x${name}=1`]) {
     for (const cookies of [`${other}; ${session}`, `${session}; ${other}`, `${other};${session}`])
       assert.equal(await statusWith(cookies), 200, cookies);
   }
