@@ -4,8 +4,8 @@
     components.py DOC-FOLDER ROOT VERSION COMMIT LIBRARY...
 
 Each LIBRARY is a shared library or a static archive of a Debian package that
-is installed in ROOT. The dashboard's npm packages are those that the first line
-of its script names.
+is installed in ROOT, or a library in a folder from rebuild.py. The dashboard's
+npm packages are those that the first line of its script names.
 """
 
 import base64
@@ -16,6 +16,8 @@ import subprocess
 import sys
 from pathlib import Path
 from urllib.parse import quote
+
+from suites import BACKPORT, CODENAMES
 
 HERE = Path(__file__).resolve().parent
 TOP = HERE.parent.parent
@@ -45,9 +47,9 @@ def properties(**values: str) -> list[dict]:
     ]
 
 
-def copy_copyright(root: Path, name: str, licenses: Path) -> str:
+def copy_copyright(original: Path, name: str, licenses: Path) -> str:
     """Also copies the common licences to which the copyright file refers."""
-    text = (root / "usr/share/doc" / name / "copyright").read_bytes()
+    text = original.read_bytes()
     (licenses / f"{name}.txt").write_bytes(text)
     for common in Path("/usr/share/common-licenses").iterdir():
         # The LGPL 3 is a supplement to the GPL 3.
@@ -77,7 +79,12 @@ def describe_debian(
         package,
     ).split()
     release = Path("/etc/debian_version").read_text().split(".")[0].strip()
-    license_path = copy_copyright(root, name, licenses)
+    suite = CODENAMES[int(release)]
+    if BACKPORT.search(source_version):
+        suite += "-backports"
+    license_path = copy_copyright(
+        root / "usr/share/doc" / name / "copyright", name, licenses
+    )
     shared = [path for path in files if path.suffix != ".a"]
     return {
         "type": "library",
@@ -89,8 +96,31 @@ def describe_debian(
         "properties": properties(
             linkage="shared" if shared else "static",
             source=f"{source}={source_version}",
+            suite=suite,
         ),
         "components": [describe_file(path) for path in shared],
+    }
+
+
+def describe_rebuilt(folder: Path, files: list[Path], licenses: Path) -> dict:
+    """Debian has no such binary, so the component is the source package."""
+    origin = json.loads((folder / "origin.json").read_bytes())
+    name, version, suite = origin["source"], origin["version"], origin["suite"]
+    license_path = copy_copyright(folder / "copyright", name, licenses)
+    return {
+        "type": "library",
+        "name": name,
+        "version": version,
+        "purl": f"pkg:deb/debian/{name}@{quote(version)}"
+        f"?arch=source&distro={suite}",
+        "licenses": [{"license": {"name": f"See {license_path}"}}],
+        "properties": properties(
+            linkage="shared",
+            source=f"{name}={version}",
+            suite=suite,
+            rebuilt_with=origin["options"],
+        ),
+        "components": [describe_file(path) for path in files],
     }
 
 
@@ -139,11 +169,21 @@ def main() -> None:
     licenses = doc / "licenses"
     (licenses / "common-licenses").mkdir(parents=True)
     shutil.copyfile(TOP / "LICENSE", licenses / "firn.txt")
-    owners = find_owners(root, [Path(name) for name in sys.argv[5:]])
+    installed: list[Path] = []
+    rebuilt: dict[Path, list[Path]] = {}
+    for path in map(Path, sys.argv[5:]):
+        if path.with_name("origin.json").exists():
+            rebuilt.setdefault(path.parent, []).append(path)
+        else:
+            installed.append(path)
     components = [
         describe_debian(root, package, files, licenses)
-        for package, files in owners.items()
+        for package, files in find_owners(root, installed).items()
+    ] + [
+        describe_rebuilt(folder, files, licenses)
+        for folder, files in rebuilt.items()
     ]
+    components.sort(key=lambda component: component["name"])
     bom = {
         "bomFormat": "CycloneDX",
         "specVersion": "1.5",

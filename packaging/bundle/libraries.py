@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Copy the shared libraries of a bundle, and check what they require.
 
-    libraries.py TREE FOLDER
+    libraries.py TREE FOLDER...
 
-Copies from FOLDER to TREE/lib/firn every library that TREE/bin/* needs,
-directly or indirectly, except those of glibc, and prints the path of each
-original. Exits with 1 if the bundle would not run with glibc 2.34 alone.
+Copies to TREE/lib/firn every library that TREE/bin/* needs, directly or
+indirectly, except those of glibc, and prints the path of each original. A
+library comes from the first FOLDER that has it. Exits with 1 if the bundle
+would not run with glibc 2.34 alone.
 """
 
 import re
@@ -44,15 +45,16 @@ def is_supported(version: str) -> bool:
     )
 
 
-def copy_libraries(tree: Path, folder: Path) -> list[Path]:
+def copy_libraries(tree: Path, folders: list[Path]) -> list[Path]:
     target = tree / "lib/firn"
     target.mkdir(parents=True, exist_ok=True)
     copied: list[Path] = []
     pending = list((tree / "bin").iterdir())
     while pending:
         for name in Elf(pending.pop()).needed:
-            original = folder / name
-            if original.exists() and original not in copied:
+            paths = (folder / name for folder in folders)
+            original = next(filter(Path.exists, paths), None)
+            if original and original not in copied:
                 shutil.copyfile(original, target / name)
                 copied.append(original)
                 pending.append(original)
@@ -74,8 +76,8 @@ def find_problems(tree: Path):
 
 
 def main() -> int:
-    tree, folder = map(Path, sys.argv[1:])
-    print(*copy_libraries(tree, folder), sep="\n")
+    tree, *folders = map(Path, sys.argv[1:])
+    print(*copy_libraries(tree, folders), sep="\n")
     problems = list(find_problems(tree))
     for problem in problems:
         print(f"libraries.py: {problem}", file=sys.stderr)
