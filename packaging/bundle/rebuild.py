@@ -60,7 +60,6 @@ class Target:
         self.root = root
         machine = {"amd64": "x86_64", "arm64": "aarch64"}[arch]
         self.triplet = f"{machine}-linux-gnu"
-        self.libdir = f"usr/lib/{self.triplet}"
         # The result must not depend on the caller's variables or folder.
         # Debugging information would put the folder into the build id.
         self.env = {
@@ -78,7 +77,9 @@ class Target:
         if root != Path("/"):
             self.env["CC"] += f" --sysroot={root}"
             self.env["PKG_CONFIG_SYSROOT_DIR"] = str(root)
-            self.env["PKG_CONFIG_LIBDIR"] = f"{root / self.libdir}/pkgconfig"
+            self.env["PKG_CONFIG_LIBDIR"] = str(
+                root / "usr/lib" / self.triplet / "pkgconfig"
+            )
 
     def describe(self) -> list[str]:
         """The inputs of a build, apart from the source and this script."""
@@ -121,7 +122,8 @@ def compile_source(recipe: Recipe, target: Target, work: Path) -> Path:
         f"--build={output('gcc', '-dumpmachine', env=target.env)}",
         f"--host={target.triplet}",
         "--prefix=/usr",
-        f"--libdir=/{target.libdir}",
+        # For another architecture's folder, libtool would add a run path.
+        "--libdir=/usr/lib",
         "--disable-static",
         "--disable-dependency-tracking",
         *shlex.split(recipe.options),
@@ -129,7 +131,7 @@ def compile_source(recipe: Recipe, target: Target, work: Path) -> Path:
     run("make", f"-j{len(os.sched_getaffinity(0))}")
     run("make", "install", f"DESTDIR={work / 'installed'}")
     result.mkdir()
-    for path in (work / "installed" / target.libdir).glob("*.so.*"):
+    for path in (work / "installed/usr/lib").glob("*.so.*"):
         if path.is_symlink():  # Its name is the soname.
             run(
                 f"{target.triplet}-strip",
