@@ -21,6 +21,7 @@
 #include "store/read/checksums.h"
 #include "store/sparse/values.h"
 #include "store/store_int.h"
+#include "store/sweep.h"
 #include "store/unreadable.h"
 
 /* Hashing what is on disk, and mending what is damaged.
@@ -881,6 +882,14 @@ static void probe_entered(struct job *j)
         job_later(j, answer_probe);
 }
 
+static void enter_probe(void *arg)
+{
+    struct probe_op *op = arg;
+
+    job_enter(&op->job, &op->hash, probe_entered);
+}
+
+/* After a loss of firn.db, an owner would give up a blob that the sweep has yet to recover. */
 void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
                  void *arg)
 {
@@ -895,8 +904,10 @@ void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
     op->arg = arg;
     if (op->job.err != ERR_OK || hash_equal(h, &HASH_EMPTY))
         job_later(&op->job, answer_probe);
+    else if (sweep_has_passed(s, h))
+        enter_probe(op);
     else
-        job_enter(&op->job, h, probe_entered);
+        adopt_files(s, h, enter_probe, op);
 }
 
 /* ---- a new tree -------------------------------------------------------------------*/

@@ -68,6 +68,26 @@ static uint64_t blobs_here(const struct fixture *f)
     return st.blobs_complete + st.blobs_partial;
 }
 
+TEST(adopt, a_probe_finds_a_blob_that_the_sweep_has_yet_to_recover)
+{
+    struct answer probes[20] = {0};
+    struct hash big[20];
+    struct fixture f;
+
+    fixture_open(&f);
+    for (size_t i = 0; i < 20; i++)
+        big[i] = add_made(&f, LEN + i, i);
+    close_and_lose_db(&f);
+    open_again(&f);
+    for (size_t i = 0; i < 20; i++)
+        store_probe(f.store, &big[i], got_done, &probes[i]);
+    for (size_t i = 0; i < 20; i++) {
+        wait_for(&f, &probes[i]);
+        CHECK_OK(probes[i].e);
+    }
+    fixture_close(&f);
+}
+
 TEST(adopt, blobs_come_back_when_the_database_is_lost)
 {
     struct fixture f;
