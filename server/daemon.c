@@ -19,11 +19,11 @@
 #include "quic/endpoint.h"
 #include "server/access/cluster_access.h"
 #include "server/api/auth/login.h"
+#include "server/api/begun_downloads.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/cluster/node_names.h"
 #include "server/api/long_poll.h"
-#include "server/api/redirect.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/failed_calls.h"
@@ -128,7 +128,7 @@ static void on_tick(struct timer *t, void *arg)
     /* The link record publishes the result. */
     if (d->ticks % TICKS_PER_CACHE_MEASURE == TICKS_PER_SECOND)
         store_measure_cache(d->node->store, NULL, NULL);
-    redirects_expire(d);
+    begun_downloads_tick(d->downloads);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
     resumables_tick(d->uploads);
@@ -193,7 +193,6 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (d == NULL)
         return ERR_NOMEM;
     list_init(&d->long_polls);
-    list_init(&d->downloads);
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
     if (e == ERR_OK)
@@ -225,6 +224,9 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (e == ERR_OK)
         e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
                         &d->history);
+    if (e == ERR_OK)
+        e = begun_downloads_new(d->node->loop, d->node->workers,
+                                d->node->data_dir, &d->downloads);
     if (e == ERR_OK)
         e = hits_new(&d->hits);
     if (e == ERR_OK)
@@ -952,7 +954,7 @@ void daemon_free(struct daemon *d)
     registry_free(d->registry);
     hosts_close(d->hosts);
     history_free(d->history);
-    redirects_clear(d);
+    begun_downloads_free(d->downloads);
     fleet_events_free(d->fleet_events);
     d->fleet_events = NULL; /* members may still disconnect */
     events_free(d->events);

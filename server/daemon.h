@@ -46,7 +46,7 @@ struct daemon {
     struct collection_cache *collections;
     struct hits *hits;
     struct resumables *uploads;
-    struct list downloads;            /* see api/redirect.h */
+    struct begun_downloads *downloads;
     atomic_uint tar_uploads;          /* running */
     struct list long_polls;           /* struct long_poll */
     atomic_uint watch_status;         /* see api/watch_status.h */

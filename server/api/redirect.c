@@ -3,71 +3,15 @@
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/loop.h"
 #include "server/api/auth/login.h"
 #include "server/daemon.h"
 #include "server/http/reply.h"
 
 #define API_ROOT "/api/v1/"
 
-struct begun_download {
-    struct list node; /* in daemon->downloads, oldest first */
-    struct hash id;
-    uint64_t begun_ms;
-    bool
-        is_outdated; /* the client's latest HEAD was redirected to another target */
-    char target[REDIRECT_TARGET_SIZE];
-};
-
 /* ---- on the loop --------------------------------------------------------*/
-
-static void forget(struct begun_download *d)
-{
-    list_remove(&d->node);
-    free(d);
-}
-
-static struct begun_download *oldest(const struct daemon *d)
-{
-    return LIST_ENTRY(d->downloads.next, struct begun_download, node);
-}
-
-void redirects_clear(struct daemon *d)
-{
-    LIST_FOREACH (it, tmp, &d->downloads)
-        forget(LIST_ENTRY(it, struct begun_download, node));
-}
-
-void redirects_expire(struct daemon *d)
-{
-    LIST_FOREACH (it, tmp, &d->downloads) {
-        struct begun_download *b = LIST_ENTRY(it, struct begun_download, node);
-
-        if (loop_now_ms(d->node->loop) - b->begun_ms < REDIRECT_MEMORY_MS)
-            return;
-        forget(b);
-    }
-}
-
-/* `*len` receives the number of remembered downloads. */
-static struct begun_download *find_download(const struct redirect_job *r,
-                                            size_t *len)
-{
-    struct begun_download *found = NULL;
-
-    *len = 0;
-    LIST_FOREACH (it, tmp, &r->job.daemon->downloads) {
-        struct begun_download *d = LIST_ENTRY(it, struct begun_download, node);
-
-        if (hash_equal(&d->id, &r->download))
-            found = d;
-        ++*len;
-    }
-    return found;
-}
 
 static bool continues_download(const struct redirect_job *r,
                                const struct begun_download *d)
@@ -78,29 +22,16 @@ static bool continues_download(const struct redirect_job *r,
 
 static enum err follow_download(struct redirect_job *r)
 {
-    struct daemon *daemon = r->job.daemon;
-    size_t len;
-    struct begun_download *d = find_download(r, &len);
+    struct begun_downloads *all = r->job.daemon->downloads;
+    const struct begun_download *d = begun_downloads_find(all, &r->download);
 
-    if (d != NULL && r->role == REDIRECT_INSPECTS)
-        d->is_outdated = strcmp(d->target, r->target) != 0;
     if (d != NULL && continues_download(r, d))
         memcpy(r->target, d->target, sizeof r->target);
-    if (r->role != REDIRECT_BEGINS)
-        return ERR_OK;
-    if (d == NULL && len == REDIRECT_DOWNLOADS_MAX)
-        d = oldest(daemon);
-    if (d != NULL)
-        list_remove(&d->node);
-    else
-        d = malloc(sizeof *d);
-    if (d == NULL)
-        return ERR_NOMEM;
-    *d = (struct begun_download){.id = r->download,
-                                 .begun_ms = loop_now_ms(r->job.node->loop)};
-    memcpy(d->target, r->target, sizeof d->target);
-    list_push_back(&daemon->downloads, &d->node);
-    return ERR_OK;
+    if (r->role == REDIRECT_INSPECTS)
+        begun_downloads_inspect(all, &r->download, r->target);
+    return r->role == REDIRECT_BEGINS
+               ? begun_downloads_begin(all, &r->download, r->target)
+               : ERR_OK;
 }
 
 void redirect_finish(struct redirect_job *r, const char *fmt, ...)

@@ -15,13 +15,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/list.h"
 #include "crypto/hash.h"
+#include "server/api/begun_downloads.h"
 #include "server/http/call.h"
-
-#define REDIRECT_MEMORY_MS (24 * 3600 * UINT64_C(1000))
-#define REDIRECT_DOWNLOADS_MAX 1024
-#define REDIRECT_TARGET_SIZE 320
 
 enum redirect_role {
     REDIRECT_VALIDATES,  /* with If-Range, the target detects other content */
@@ -38,7 +34,7 @@ struct redirect_job {
     enum redirect_role role;
     /* ---- */
     /* Below /api/v1/, encoded, and possibly with a query: "blobs/HASH". */
-    char target[REDIRECT_TARGET_SIZE];
+    char target[DOWNLOAD_TARGET_SIZE];
 };
 
 /* [http] As call_job(), for a struct that begins with a struct redirect_job. */
@@ -54,7 +50,3 @@ void redirect_finish(struct redirect_job *r, const char *fmt, ...)
 void reply_redirect(struct call *c, const char *path);
 /* [http] The same with another query, which is encoded and may be "". */
 void reply_redirect_with(struct call *c, const char *path, const char *query);
-
-/* [loop] Free the downloads that began more than REDIRECT_MEMORY_MS ago, or all downloads. */
-void redirects_expire(struct daemon *d);
-void redirects_clear(struct daemon *d);

@@ -10,6 +10,7 @@
 #include "images/overlays.h"
 #include "raft/consensus_int.h"
 #include "real_node.inc.h"
+#include "server/api/begun_downloads.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
 #include "server/hosts/presence.h"
@@ -193,6 +194,16 @@ static void check_boot_sequences(const char *path)
     boot_sequences_free(b);
 }
 
+static void check_downloads(const char *path)
+{
+    struct begun_downloads *t;
+
+    REQUIRE_OK(begun_downloads_new(real.node->loop, real.node->workers,
+                                   fuzz_dir(), &t));
+    begun_downloads_tick(t);
+    begun_downloads_free(t);
+}
+
 static void check_member(const char *path)
 {
     static const struct hash cluster;
@@ -320,6 +331,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         {"reports", check_reports},
         {"token-creators", check_tokens},
         {"boot-sequences", check_boot_sequences},
+        {"downloads", check_downloads},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];

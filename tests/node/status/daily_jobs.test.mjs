@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { readFileSync, truncateSync } from 'node:fs';
+import { existsSync, readFileSync, truncateSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { formCluster } from '../lib/cluster.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { file, startImporter, startOrigin } from '../lib/origin.mjs';
@@ -135,6 +135,27 @@ test('a resumed download by name gets the version that it began', async (t) => {
   assert.equal(redirect.headers.get('cache-control'), 'no-store');
   assert.match(redirect.headers.get('location'), /images\/os\/2\/disk\?hash=\w{64}&download=x$/);
   await refused(409, 'image_changes', 'getImageDisk', `${API}/images/os/stable/disk`);
+});
+
+test('a download by name also resumes with its version after a restart or a crash', async (t) => {
+  const node = await startNode(t);
+  const out = join(tempDir(t), 'out');
+  const saved = join(node.dir, 'downloads');
+  const download = (...args) => curl('-o', out, ...args, node.url(`${API}/tags/moving/content`));
+  const crash = async (hash) => {
+    await until('the download is saved', () => existsSync(saved) && readFileSync(saved, 'utf8').includes(hash));
+    await node.kill9();
+  };
+  for (const [i, end] of [() => node.stop(), crash].entries()) {
+    const hash = await add(node, disks[i], 'moving');
+    await download();
+    truncateSync(out, 70_000);
+    await add(node, disks[1 - i], 'moving');
+    await end(hash);
+    await node.restart();
+    await download('-C', '-');
+    assert.ok(readFileSync(out).equals(disks[i]), `the download ${i + 1} has joined two versions`);
+  }
 });
 
 test('ranges with an end get the version of the latest HEAD, and open ranges the remembered one', async () => {
