@@ -191,6 +191,12 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
     }
     if (e == ERR_OK)
         print_warnings(&b);
+    if (e == ERR_OK && b.is_db_damaged) {
+        err_set(em,
+                "backup: the node's firn.db is damaged, and so is its copy; "
+                "keep your earlier backups, and see docs/backup.md");
+        return ERR_CORRUPT;
+    }
     if (e == ERR_OK && b.lost > 0) {
         err_set(em,
                 "backup: copied all but %" PRIu64

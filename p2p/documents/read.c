@@ -13,9 +13,11 @@
 struct page {
     struct doc *doc;
     int64_t number;
-    struct buf text; /* prefix or key, then `after` */
+    struct node_id id; /* of the document */
+    struct buf text;   /* prefix or key, then `after` */
     size_t prefix_len;
     bool has_after, has_author, has_values, more;
+    bool has_damage; /* an entry was omitted */
     struct node_id author;
     bool is_own; /* `author_key` is that of `author` */
     struct key author_key;
@@ -71,6 +73,10 @@ static enum err add_item(const struct doc_entry *e, void *arg)
         return ERR_INTERNAL;
     if (has_enough_values(p))
         return ERR_LIMIT;
+    if (!doc_entry_is_intact(e, &p->id)) {
+        p->has_damage = true;
+        return ERR_OK;
+    }
     if (e->size > 0)
         err = doc_has_content(p->db, &e->hash, &item.is_here);
     if (err == ERR_OK && p->has_values && item.is_here &&
@@ -142,6 +148,8 @@ static enum err get_step(struct db *db, void *arg)
     if (e == ERR_OK)
         e = doc_newest(db, p->number, key, p->has_author ? &p->author : NULL,
                        add_item, p);
+    if (e == ERR_OK && p->has_damage)
+        return ERR_CORRUPT;
     if (e == ERR_OK && p->items[0].size == 0)
         return ERR_NOT_FOUND;
     return e;
@@ -212,6 +220,8 @@ static void finish_page(struct page *p, enum err e)
         if (value != NULL)
             value += p->items[i].value.len;
     }
+    if (p->has_damage)
+        store_report_db_damage(p->doc->docs->cfg.store, DB_FAULT_ENTRY);
     if (e != ERR_OK)
         page = (struct doc_page){0};
     p->done(e, &page, p->arg);
@@ -252,6 +262,7 @@ static struct page *new_page(struct doc *doc, const struct node_id *author,
     }
     p->doc = doc;
     p->number = doc->row.number;
+    p->id = doc->row.id;
     p->limit = 1;
     p->has_author = author != NULL;
     if (author != NULL)

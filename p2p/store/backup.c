@@ -8,7 +8,8 @@
  * from the copy of the database, so that the node's log can be restarted.
  *
  * The backup may have the last good copy of a blob. A blob's files are therefore replaced only by
- * files that are complete and have the right hash.
+ * files that are complete and have the right hash. Likewise, an intact firn.db is replaced only by an
+ * intact later state of the same database.
  *
  * Files are copied as a reflink, as a hard link, or byte by byte. A reflink shares the
  * bytes until one side is written; a hard link shares the file. Which of them works is
@@ -42,7 +43,9 @@
 #include "crypto/key.h"
 #include "crypto/tree.h"
 #include "store/backup.h"
+#include "store/backup_db.h"
 #include "store/db.h"
+#include "store/db_check.h"
 #include "store/files.h"
 #include "store/pack/pack_file.h"
 #include "store/pack/record.h"
@@ -51,6 +54,8 @@
 #define DOC_KEY_PREFIX "keys/doc-"
 #define AUTHOR_KEY "keys/author"
 #define STEP_PAGES 1024
+#define STEP_INSTRUCTIONS                                                      \
+    10000 /* of SQLite, between two calls of is_stopped() */
 #define BUSY_MS 10000
 #define ROUNDS_MAX 20
 #define SAVE_WAIT_MS 30000
@@ -126,6 +131,7 @@ static const struct {
     {"imports", DATA_DISPOSABLE},
     /* The node creates these again. */
     {"boot-sequences", DATA_DISPOSABLE},
+    {"downloads", DATA_DISPOSABLE},
     {"lock", DATA_DISPOSABLE},
     {"owner", DATA_DISPOSABLE},
     {"presence", DATA_DISPOSABLE},
@@ -634,6 +640,65 @@ static bool has_unsaved_keys(const struct backup_work *w)
     sqlite3_finalize(st);
     return faccessat(w->from, "raft/metadata1", F_OK, 0) == 0 &&
            (is_open || faccessat(w->from, "raft/unsaved", F_OK, 0) == 0);
+}
+
+/* A node that has lost firn.db starts with an empty one. This check precedes every change. */
+static enum err check_same_db(struct backup_work *w)
+{
+    sqlite3 *from = NULL;
+    enum err e = open_db(w, w->b->from, "firn.db", SQLITE_OPEN_READONLY, &from);
+
+    if (e == ERR_OK && backup_db_is_recreated(from, w->earlier_db)) {
+        err_set(w->em,
+                "the node has lost the firn.db that %s has, with its tags, "
+                "documents and small files; restore that backup, or choose "
+                "another directory",
+                w->b->to);
+        e = ERR_INVALID;
+    }
+    sqlite3_close(from);
+    return e;
+}
+
+static int is_interrupted(void *arg)
+{
+    return is_stopped(arg);
+}
+
+static int find_fault(struct backup_work *w, sqlite3 *db,
+                      char fault[static DB_FAULT_SIZE])
+{
+    int rc;
+
+    sqlite3_progress_handler(db, STEP_INSTRUCTIONS, is_interrupted, w);
+    rc = db_find_fault(db, fault);
+    sqlite3_progress_handler(db, 0, NULL, NULL);
+    return rc;
+}
+
+/* A damaged database is still better than no backup, or than another damaged one. */
+static enum err verify_db(struct backup_work *w)
+{
+    char fault[DB_FAULT_SIZE], ignored[DB_FAULT_SIZE];
+    int rc = find_fault(w, w->db, fault);
+
+    w->b->is_db_damaged = rc == SQLITE_CORRUPT;
+    if (w->b->is_db_damaged && w->earlier_db != NULL &&
+        find_fault(w, w->earlier_db, ignored) == SQLITE_OK) {
+        err_set(
+            w->em,
+            "the node's firn.db is damaged (%.80s), so %s keeps its earlier "
+            "one; restore that backup, or choose another directory",
+            fault, w->b->to);
+        return ERR_CORRUPT;
+    }
+    if (is_stopped(w))
+        return ERR_CANCELLED;
+    if (w->b->is_db_damaged)
+        return ERR_OK;
+    if (rc == SQLITE_OK)
+        rc = backup_db_repair_blobs(w->db, w->earlier_db, &w->b->kept);
+    return rc == SQLITE_OK ? ERR_OK : db_failed(w, w->db, "check firn.db");
 }
 
 static enum err copy_db(struct backup_work *w)
@@ -1421,6 +1486,16 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     buf_init(&w.deleted, SIZE_MAX / 2);
     if (e == ERR_OK)
         e = open_to(&w);
+    if (e == ERR_OK) {
+        /* A first backup has none. */
+        if (open_db(&w, b->to, "firn.db", SQLITE_OPEN_READONLY,
+                    &w.earlier_db) != ERR_OK) {
+            sqlite3_close(w.earlier_db);
+            w.earlier_db = NULL;
+            err_set(em, "%s", "");
+        }
+        e = check_same_db(&w);
+    }
     if (e == ERR_OK)
         e = await_saved_keys(&w);
     if (e == ERR_OK)
@@ -1429,13 +1504,11 @@ enum err backup_make(struct backup *b, struct errmsg *em)
         e = find_deleted(&w);
     if (e == ERR_OK) {
         find_unfinished(&w.cloner, w.to);
-        /* A first backup has none. */
-        (void)open_db(&w, b->to, "firn.db", SQLITE_OPEN_READONLY,
-                      &w.earlier_db);
-        err_set(em, "%s", "");
         e = copy_until_whole(&w);
-        sqlite3_close(w.earlier_db);
     }
+    if (e == ERR_OK)
+        e = verify_db(&w);
+    sqlite3_close(w.earlier_db);
     if (e == ERR_OK)
         e = count_blobs(&w);
     if (e == ERR_OK)

@@ -34,6 +34,7 @@ struct backup {
 
     /* results */
     bool may_lack_writes;  /* the Raft log may be ahead of the saved keys */
+    bool is_db_damaged;    /* in `from`, and therefore in the backup */
     uint64_t blobs, bytes; /* without those of documents */
     uint64_t copied_bytes; /* that take up new space; without the database */
     uint64_t lost;         /* blobs whose files are missing in `from` */
@@ -48,10 +49,11 @@ struct backup {
 };
 
 /* ERR_INVALID    `from` is no data directory, or `to` may not be written to
- *                because of what is in it
+ *                because of what is in it, such as a database that the node has lost
+ * ERR_CORRUPT    firn.db is damaged, and the earlier backup has an intact one
  * ERR_BUSY       another backup is being written there
  * ERR_NEWER      a later version wrote `from`
  * ERR_CANCELLED  is_stopped()
- * ERR_ACCESS, ERR_NO_SPACE, ERR_IO, ERR_CORRUPT, ERR_NOMEM
+ * ERR_ACCESS, ERR_NO_SPACE, ERR_IO, ERR_NOMEM
  * `em` says what to do. */
 ERR_RESULT enum err backup_make(struct backup *b, struct errmsg *em);

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "store/db_check.h"
+#include "store/doc_int.h"
 #include "store/store_int.h"
 
 /* ---- a copy with a log ------------------------------------------------------*/
@@ -112,7 +113,7 @@ struct integrity {
     struct job job;
     char path[4096];
     bool is_due;
-    char fault[256]; /* "": none */
+    char fault[DB_FAULT_SIZE]; /* "": none */
 };
 
 static struct integrity *to_integrity(struct job *j)
@@ -134,17 +135,21 @@ static enum err note_time(struct job *j, struct db *db)
     return db_meta_set(db, "checked_ms", (int64_t)clock_wall_ms());
 }
 
+void store_report_db_damage(struct store *s, const char *fault)
+{
+    if (!atomic_exchange(&s->is_db_damaged, true))
+        log_error(LOG_STORE,
+                  "firn.db is damaged: %s; lists may be incomplete. "
+                  "Check the disk and restore firn.db from a backup",
+                  fault);
+}
+
 static void pages_checked(struct job *j)
 {
     struct integrity *in = to_integrity(j);
 
-    if (in->fault[0] != '\0') {
-        atomic_store(&j->store->is_db_damaged, true);
-        log_error(LOG_STORE,
-                  "firn.db is damaged: %s; lists may be incomplete. "
-                  "Check the disk and restore firn.db from a backup",
-                  in->fault);
-    }
+    if (in->fault[0] != '\0')
+        store_report_db_damage(j->store, in->fault);
     if (j->err == ERR_OK && in->fault[0] == '\0')
         job_db_write(j, note_time, end_check);
     else
@@ -156,32 +161,79 @@ static int is_closing(void *arg)
     return atomic_load(&((struct store *)arg)->is_closing);
 }
 
+static int find_page_fault(sqlite3 *sql, char fault[static DB_FAULT_SIZE])
+{
+    sqlite3_stmt *st = NULL;
+    const char *text;
+    int rc =
+        sqlite3_prepare_v2(sql, "PRAGMA integrity_check(1)", -1, &st, NULL);
+
+    if (rc == SQLITE_OK)
+        rc = sqlite3_step(st);
+    if (rc == SQLITE_ROW) {
+        text = (const char *)sqlite3_column_text(st, 0);
+        rc = text == NULL              ? SQLITE_NOMEM
+             : strcmp(text, "ok") == 0 ? SQLITE_OK
+                                       : SQLITE_CORRUPT;
+        if (rc == SQLITE_CORRUPT)
+            snprintf(fault, DB_FAULT_SIZE, "%s", text);
+    } else if ((rc & 0xff) == SQLITE_CORRUPT) {
+        snprintf(fault, DB_FAULT_SIZE, "%s", sqlite3_errmsg(sql));
+        rc = SQLITE_CORRUPT;
+    }
+    sqlite3_finalize(st);
+    return rc;
+}
+
+/* The columns of doc_entry_read(), and the document's id. */
+#define ENTRIES                                                                \
+    "SELECT author, key, timestamp, size, hash, mark, id "                     \
+    "FROM doc_entries JOIN docs USING (doc)"
+
+static bool is_entry_intact(sqlite3_stmt *st)
+{
+    struct slice id = place_column(st, 6);
+    struct doc_entry entry;
+    struct node_id doc;
+
+    if (id.len != sizeof doc.b || doc_entry_read(st, false, &entry) != ERR_OK)
+        return false;
+    memcpy(doc.b, id.ptr, sizeof doc.b);
+    return doc_entry_is_intact(&entry, &doc);
+}
+
+int db_find_fault(sqlite3 *sql, char fault[static DB_FAULT_SIZE])
+{
+    sqlite3_stmt *st = NULL;
+    int rc = find_page_fault(sql, fault);
+
+    if (rc == SQLITE_OK)
+        rc = sqlite3_prepare_v2(sql, ENTRIES, -1, &st, NULL);
+    if (rc != SQLITE_OK)
+        return rc;
+    do
+        rc = sqlite3_step(st);
+    while (rc == SQLITE_ROW && is_entry_intact(st));
+    sqlite3_finalize(st);
+    if (rc != SQLITE_ROW)
+        return rc == SQLITE_DONE ? SQLITE_OK : rc;
+    snprintf(fault, DB_FAULT_SIZE, DB_FAULT_ENTRY);
+    return SQLITE_CORRUPT;
+}
+
 static enum err check_pages(struct job *j)
 {
     struct integrity *in = to_integrity(j);
     sqlite3 *sql = NULL;
-    sqlite3_stmt *st = NULL;
     int rc = sqlite3_open_v2(in->path, &sql,
                              SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
 
     if (rc == SQLITE_OK) {
         sqlite3_progress_handler(sql, STEPS, is_closing, j->store);
-        rc =
-            sqlite3_prepare_v2(sql, "PRAGMA integrity_check(1)", -1, &st, NULL);
+        rc = db_find_fault(sql, in->fault);
     }
-    if (rc == SQLITE_OK)
-        rc = sqlite3_step(st);
-    if (rc == SQLITE_ROW) {
-        const char *text = (const char *)sqlite3_column_text(st, 0);
-
-        if (text != NULL && strcmp(text, "ok") != 0)
-            snprintf(in->fault, sizeof in->fault, "%s", text);
-    } else if ((rc & 0xff) == SQLITE_CORRUPT) {
-        snprintf(in->fault, sizeof in->fault, "%s", sqlite3_errmsg(sql));
-    }
-    sqlite3_finalize(st);
     sqlite3_close(sql);
-    return rc == SQLITE_ROW ? ERR_OK : ERR_IO;
+    return rc == SQLITE_OK ? ERR_OK : ERR_IO;
 }
 
 static void plan_made(struct job *j)

@@ -99,6 +99,10 @@ struct doc_entry {
     uint8_t doc_sig[KEY_SIG_LEN];
 };
 
+/* Does the mark equal iroh's fingerprint of the other fields? If not, a stored entry is damaged.
+ * [any] */
+bool doc_entry_is_intact(const struct doc_entry *e, const struct node_id *doc);
+
 /* (timestamp, hash): negative when `a` is older, 0 when neither is newer. */
 int doc_entry_compare(const struct doc_entry *a, const struct doc_entry *b);
 
@@ -161,7 +165,7 @@ ERR_RESULT enum err doc_put_content(struct db *db, const struct hash *h,
                                     bool is_system);
 
 /* Append `len` bytes, the whole content, of one that is kept in the database.
- * ERR_NOT_FOUND: it is in a file, or not here. */
+ * ERR_NOT_FOUND: it is in a file, is not local, or is damaged. */
 ERR_RESULT enum err doc_get_content(struct db *db, const struct hash *h,
                                     size_t len, struct buf *out);
 

@@ -4,9 +4,11 @@
  *     the ruler of the place is as new or newer -> nothing changes
  *     else older entries below the place are removed
  *          -> sums, head, reference and row are written */
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/doc_int.h"
 
@@ -140,6 +142,27 @@ int doc_entry_compare(const struct doc_entry *a, const struct doc_entry *b)
     return doc_version_compare(&x, &y);
 }
 
+bool doc_entry_is_intact(const struct doc_entry *e, const struct node_id *doc)
+{
+    const uint64_t timestamp = htobe64(e->timestamp);
+    const struct slice parts[] = {
+        {doc->b, NODE_ID_LEN},
+        {e->author.b, NODE_ID_LEN},
+        e->key,
+        {(const uint8_t *)&timestamp, sizeof timestamp},
+        {e->hash.b, HASH_SIZE}};
+    struct hasher hasher;
+    struct hash mark;
+
+    hasher_init(&hasher, NULL, NULL);
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (parts[i].len > 0 &&
+            hasher_feed(&hasher, parts[i].ptr, parts[i].len) != ERR_OK)
+            return false;
+    return hasher_finish(&hasher, &mark) == ERR_OK &&
+           hash_equal(&mark, &e->mark);
+}
+
 enum err doc_entry_read(sqlite3_stmt *st, bool with_sigs, struct doc_entry *out)
 {
     int64_t timestamp = sqlite3_column_int64(st, 2);
@@ -227,6 +250,7 @@ enum err doc_has_content(struct db *db, const struct hash *h, bool *out)
 enum err doc_get_content(struct db *db, const struct hash *h, size_t len,
                          struct buf *out)
 {
+    struct hash found;
     struct row row;
     enum err e = row_get(db, h, &row);
 
@@ -236,9 +260,13 @@ enum err doc_get_content(struct db *db, const struct hash *h, size_t len,
         e = buf_reserve(out, len);
     if (e == ERR_OK)
         e = row_get_content(db, row.content, out->ptr + out->len, len);
-    if (e == ERR_OK)
-        out->len += len;
-    return e;
+    if (e != ERR_OK)
+        return e;
+    hash_bytes(out->ptr + out->len, len, &found);
+    if (!hash_equal(&found, h))
+        return ERR_NOT_FOUND;
+    out->len += len;
+    return ERR_OK;
 }
 
 enum err doc_is_named(struct db *db, const struct hash *h, bool *out)

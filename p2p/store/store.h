@@ -718,6 +718,10 @@ struct store_stats {
 };
 void store_get_stats(struct store *s, struct store_stats *out); /* [any] */
 
+/* [any] Set is_db_damaged. Only the first fault is logged. */
+void store_report_db_damage(struct store *s, const char *fault);
+#define DB_FAULT_ENTRY "an entry of a document differs from its fingerprint"
+
 /* [loop] The listener hears of every blob that is added, changes its state or is
  * deleted, but not of contents of documents, which are too many. There is one listener;
  * NULL ends it. An add of new content causes ADDED and then COMPLETED; store_want()

@@ -101,6 +101,7 @@ test('every file of a node that has used every feature is copied, or listed as d
   await node.api('GET', '/images/os/1/disk', { headers: { range: 'bytes=0-511' } });
   await NbdClient.open(t, node.socket, 'os:1');
   await node.addImage('next:1');
+  await node.call('GET', '/api/v1/images/next/latest/content');
   await node.api('GET', '/images/next/1/disk', { headers: { range: 'bytes=0-511' } });
   await node.succeed(['send', 'a'], { cwd: configHelpers(t).folderOf({ a: '1' }) });
   await node.succeed(['token', 'new', 'ci', '--rule', 'images:write=ci-*'], { env: { FIRN_TOKEN: node.ownerToken() } });
@@ -374,6 +375,88 @@ test('a backup keeps its copy of a file that the node has lost or damaged', asyn
   const copy = await restored(t, dir);
   for (const [i, hash] of [lost, overwritten, touched].entries())
     assert.ok((await copy.getBytes(hash)).equals(files[i]));
+});
+
+/** Stops the node, and changes the first byte of each occurrence of the texts in its database. */
+async function damageDatabase(node, ...texts) {
+  await node.stop();
+  const path = join(node.dir, 'firn.db');
+  const bytes = readFileSync(path);
+  for (const text of texts) {
+    assert.ok(bytes.includes(text), `firn.db has ${text}`);
+    while (bytes.includes(text)) bytes.write('X', bytes.indexOf(text));
+  }
+  writeFileSync(path, bytes);
+  await node.restart();
+}
+
+test('a backup keeps its copy of a small file or value that is damaged in the database', async (t) => {
+  const node = await startNode(t);
+  const dir = join(tempDir(t), 'backup');
+  const texts = ['a file that nobody reads', 'a file that is verified', 'the value of a key'];
+  const unread = await node.addBytes(Buffer.from(texts[0]));
+  const verified = await node.addBytes(Buffer.from(texts[1]));
+  await node.quiet('docs', 'new', 'notes');
+  await node.quiet('docs', 'set', 'notes', 'key', texts[2]);
+  await backup(node, dir);
+  await damageDatabase(node, ...texts);
+  await node.cli(['verify', verified.hash]);
+
+  for (const round of [1, 2]) {
+    const { kept, incomplete } = await backup(node, dir);
+    assert.deepEqual([kept, incomplete.count], [3, 0], `backup ${round}`);
+  }
+  assert.equal((await backup(node, `${dir}.first`)).incomplete.count, 3);
+  const copy = await restored(t, dir);
+  assert.deepEqual([String(await copy.getBytes(unread.hash)), String(await copy.getBytes(verified.hash)),
+    await copy.quiet('docs', 'get', 'notes', 'key')], texts);
+});
+
+test('a backup is not replaced by a database that the node has created after a loss', async (t) => {
+  const node = await startNode(t);
+  const dir = join(tempDir(t), 'backup');
+  await node.quiet('docs', 'new', 'notes');
+  await node.quiet('docs', 'set', 'notes', 'key', 'value');
+  await backup(node, dir);
+  const before = names(dir);
+  await node.stop();
+  writeFileSync(join(node.dir, 'firn.db'), '');
+  await node.restart();
+
+  const { code, err } = await node.cli(['backup', dir]);
+  assert.notEqual(code, 0);
+  assert.match(err, /the node has lost the firn\.db that .* has.*restore that backup, or choose another directory/i);
+  assert.deepEqual(names(dir), before);
+  await backup(node, `${dir}.other`);
+
+  // A restored node continues its backup.
+  await node.stop();
+  const copy = await restored(t, dir);
+  assert.equal(await copy.quiet('docs', 'get', 'notes', 'key'), 'value');
+  await backup(copy, dir);
+});
+
+test('a damaged key of a document is reported, is not served, and replaces no backup', async (t) => {
+  const node = await startNode(t);
+  const dir = join(tempDir(t), 'backup');
+  await node.quiet('docs', 'new', 'notes');
+  for (const key of ['the damaged key', 'A']) await node.quiet('docs', 'set', 'notes', key, 'value');
+  await backup(node, dir);
+  await damageDatabase(node, 'the damaged key');
+
+  await node.untilLogged(/firn\.db is damaged: an entry of a document/);
+  assert.match((await node.cli(['doctor'])).out, /firn\.db is damaged/);
+  assert.deepEqual((await node.api('GET', '/docs/notes/entries')).items.map(({ key }) => key), ['A']);
+  assert.ok((await node.call('GET', '/api/v1/docs/notes/entries/Xhe%20damaged%20key')).status >= 400);
+
+  for (const [to, message] of [[dir, /keeps its earlier one/], [`${dir}.first`, /is damaged, and so is its copy/]]) {
+    const { code, err } = await node.cli(['backup', to]);
+    assert.notEqual(code, 0);
+    assert.match(err, message);
+  }
+  assert.ok(existsSync(join(`${dir}.first`, 'firn.db')));
+  await node.stop();
+  assert.equal(await (await restored(t, dir)).quiet('docs', 'get', 'notes', 'the damaged key'), 'value');
 });
 
 test('a backup keeps its copy of a pack that the node has lost or damaged', async (t) => {
