@@ -3,11 +3,11 @@
 
     lint.py [ROOT]      prints what is wrong as FILE:LINE: text; exit 1 then
 
-Include arrows point down (docs/internals/architecture.md); a foreign library is spoken
-to in its own place only; dangerous calls are not made; what a header declares
-is explained there; only server/hosts merges the state of hosts; the client
-discards the error of a request only in a hint; nothing names the machine it
-was written on.
+Include arrows point down (docs/internals/architecture.md); a foreign library is
+spoken to in its own place only; dangerous calls are not made; what a header
+declares is explained there; only server/hosts merges the state of hosts; the
+client discards the error of a request only in a hint; nothing names the machine
+it was written on.
 """
 import os
 import re

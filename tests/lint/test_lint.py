@@ -267,7 +267,8 @@ class Lint(unittest.TestCase):
     def test_each_security_statement_has_a_row_of_its_own(self):
         def pages(*quotes):
             return {"docs/reference/security.md":
-                        "- A [key](security.md)\n  is secret.\n- A key is long.\n\n"
+                        "- A [key](security.md)\n  is secret.\n"
+                        "- A key is long.\n\n"
                         "| Secret | Use |\n|---|---|\n| token | all |\n",
                     "tests/security-tests.md": "".join(
                         f'| {q} | `unit/base/b` "two" |\n' for q in quotes),
