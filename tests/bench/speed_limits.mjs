@@ -99,6 +99,7 @@ export const LIMITS = {
     '60 MB over 200 ms, ms': ['<', 8000],
     // CUBIC, which takes each loss for congestion, needs 45 s.
     '20 MB with 1 % loss, ms': ['<', 12_000],
+    'late packets, divided by packets in order': ['<', 1.5],
   },
   'node/blobs/pull_through': {
     'two reads of a missing blob, ms': ['<', 5000],

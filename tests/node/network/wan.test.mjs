@@ -43,6 +43,14 @@ test('a blob crosses a path that loses one packet in a hundred', { skip }, async
     await fetchTime(t, { delay: 25, rate: 250, loss: 1 }, (isBenchmark ? 20 : 5) * MB));
 });
 
+test('a blob crosses a path on which one packet in twenty is late', { skip }, async (t) => {
+  // In the 2 ms that a packet is late, about eight others overtake it. QUIC's loss threshold is three.
+  const link = { delay: 10, rate: 50 };
+  const bytes = (isBenchmark ? 30 : 5) * MB;
+  const ms = await fetchTime(t, { ...link, reorder: 5 }, bytes);
+  if (isBenchmark) record('late packets, divided by packets in order', ms / await fetchTime(t, link, bytes));
+});
+
 test('jitter, loss and late packets harm no transfer', { skip }, async (t) => {
   await fetchTime(t, { delay: 5, jitter: 3, rate: 100, loss: 0.5, reorder: 2 },
     2 * MB);
