@@ -221,6 +221,8 @@ static enum err next_entry(struct extraction *x, struct archive_entry **out)
     int rc;
 
     x->header_bytes = HEADER_MAX_BYTES;
+    /* If a name cannot be converted, libarchive takes an earlier ENOMEM for the cause, and exits. */
+    errno = 0;
     rc = archive_read_next_header(x->archive, out);
     x->header_bytes = UINT64_MAX;
     if (rc == ARCHIVE_EOF)

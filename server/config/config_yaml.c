@@ -54,7 +54,8 @@ static bool is_tab_indented(const struct yaml_reader *r, size_t line)
 
     while (p != NULL && line-- > 0) {
         p = memchr(p, '\n', (size_t)(end - p));
-        p += p != NULL;
+        if (p != NULL)
+            p++;
     }
     while (p != NULL && p < end && *p == ' ')
         p++;

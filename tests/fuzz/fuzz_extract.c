@@ -7,6 +7,15 @@
 
 #define RESULT_MAX (1u << 20)
 
+/* libarchive allocates the size that a header claims. Firn stops the read long before that memory is
+ * used, but the sanitizer would touch all of it. */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the sanitizer calls it */
+const char *__asan_default_options(void);
+const char *__asan_default_options(void)
+{
+    return "allocator_may_return_null=1:max_allocation_size_mb=256";
+}
+
 static enum err keep_running(void *arg)
 {
     return ERR_OK;

@@ -59,8 +59,11 @@ static void check_header(const char *line)
     if (field == FORWARD_CONTENT_TYPE)
         REQUIRE(has_prefix_in(line + strlen("Content-Type: "), types) &&
                 strchr(line, ',') == NULL);
+    /* A relative address must stay in the folder of the request. */
     if (field == FORWARD_LOCATION)
-        REQUIRE(strstr(line, "Location: /api/v1/nodes/peer/") == line);
+        REQUIRE(strstr(line, "Location: /api/v1/nodes/peer/") == line ||
+                (strstr(line, "Location: /") == NULL &&
+                 strpbrk(line + strlen("Location: "), ":.%\\\t ") == NULL));
 }
 
 static void check_response(unsigned status, struct slice in)

@@ -3,7 +3,7 @@
  * it, which a fuzzer could not invent.
  *
  * Each record that is found lies within the input, follows the one before, and matches its
- * hash. Up to 512 bytes do not hide the valid record. */
+ * hash. Up to 512 bytes do not hide the valid record, unless they begin another valid one. */
 #include "fuzz.h"
 
 #include "store/pack/record.h"
@@ -43,7 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         memcpy(pack, data, len);
     hash_bytes(pack + len + PACK_HEADER, SIZE, &h);
     pack_header_write(pack + len, &h, SIZE);
-    REQUIRE(parse_pack(pack, total) == total || len > 512);
+    REQUIRE(parse_pack(pack, total) > len || len > 512);
     free(pack);
     return 0;
 }

@@ -193,6 +193,7 @@ static enum err read_entries(struct tar_reader *r, struct tar_list *list)
 
         r->entries++;
         r->header_end = r->size + HEADER_MAX_BYTES;
+        errno = 0; /* see next_entry() in unpack/extract.c */
         rc = archive_read_next_header(r->archive, &header);
         r->header_end = UINT64_MAX;
         if (rc == ARCHIVE_EOF)
@@ -242,6 +243,7 @@ bool tar_is_other_content(struct slice head)
         enum err e = open_archive(&r);
         struct archive_entry *header;
 
+        errno = 0;
         /* libarchive takes zeros for an empty archive. */
         is_other = e == ERR_OK ? archive_read_next_header(r.archive, &header) ==
                                      ARCHIVE_EOF
