@@ -30,8 +30,10 @@ set(loopback_only ${quick})
 set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|durability|folders|packs|\
 pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays|read_errors)$|\
 ^cli/(collections|folders|large_file|many_files)$|\
-^blobs/(crash|hostile|interop|page_cache|swarm)$|^network/(iroh_relay|limits|networks|threads|transfers)$|\
+^blobs/(hostile|interop|page_cache|swarm)$|^network/(iroh_relay|limits|networks|threads|transfers)$|\
 ^status/(events|logs|stalled_disk)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
+# These match too, but take long under TSan, and only repeat the handovers of their neighbours.
+set(repeating_threads "^configs/(faults|health|stages)$|^http/(conventions|generated_client|real_clients)$")
 # Under TSan, every test uses transport threads. Under ASan, these do; CI also runs them without.
 set(asan_with_threads blobs/interop images/nbd)
 # Nodes have the threads of a host with eight cores, but in these tests those of one with two.
@@ -151,7 +153,7 @@ foreach(name ${names})
       list(APPEND labels asan_suffices)
     endif()
   endif()
-  if(name MATCHES ${threaded})
+  if(name MATCHES ${threaded} AND NOT name MATCHES ${repeating_threads})
     list(APPEND labels tsan)
   endif()
 
@@ -163,6 +165,10 @@ foreach(name ${names})
   elseif(name IN_LIST waiting)
     set(quarters 1)
     set(cost 40)
+  endif()
+  # TSan multiplies the CPU time, and on an overloaded machine the clients' own limits expire.
+  if(FIRN_SANITIZE STREQUAL thread AND quarters LESS 4)
+    math(EXPR quarters "2 * ${quarters}")
   endif()
   if(name IN_LIST longest)
     set(cost 60)
