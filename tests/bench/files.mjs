@@ -1,4 +1,4 @@
-// From file to file on loopback: `firn send` and `firn get`, and rsync over ssh.
+// From file to file on loopback: `firn send` and `firn get`, and rsync over ssh with two ciphers.
 
 import { randomBytes, randomInt } from 'node:crypto';
 import { closeSync, ftruncateSync, mkdirSync, openSync, rmSync, statSync, writeFileSync, writeSync }
@@ -8,7 +8,7 @@ import { basename, join } from 'node:path';
 import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { startService } from './client.mjs';
-import { startRsync } from './rsync.mjs';
+import { AES_GCM, startRsync } from './rsync.mjs';
 import { buildsOf, checkEqual, comparisonRows, inTurn, MB, MiB, reportFields, table, warmMemory } from './runs.mjs';
 
 const FILES = 20_000;
@@ -64,16 +64,18 @@ async function sendAndGet(scope, source, cwd, options) {
 
 export function compareFiles(o, cases = usualCases(o.size)) {
   return scoped(async (outer) => {
-    const rsync = await startRsync(outer);
+    const rsyncs = { rsync: await startRsync(outer), 'rsync AES-GCM': await startRsync(outer, undefined, AES_GCM) };
     const source = join(o.dir, 'source');
     const rows = [];
     for (const { name, figure = name, write, flags, isTcpOnly } of cases.filter((c) => new RegExp(o.path).test(c.name))) {
       write(source);
       const named = Object.fromEntries(buildsOf(o).map(([program, build]) =>
         [program, () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir, { build, isTcpOnly }))]));
-      if (o.with.includes('rsync')) named.rsync = () => checked(outer, source, async (dir) => ({ seconds: await rsync(source, dir, flags) }));
+      for (const [program, rsync] of o.with.includes('rsync') ? Object.entries(rsyncs) : [])
+        named[program] = () => checked(outer, source, async (dir) => ({ seconds: await rsync(source, dir, flags) }));
       const results = await inTurn(o.pairs, named);
       reportFields(figure, [results.Firn, results.rsync], ['seconds']);
+      reportFields(`${figure}, AES-GCM`, [results.Firn, results['rsync AES-GCM']], ['seconds']);
       rows.push(...comparisonRows(name, results, ['seconds', 'get']));
       rmSync(source, { recursive: true });
     }

@@ -3,18 +3,18 @@
 const SIZE = 500_000_000;
 
 /**
- * The options of ./run for each section; the section's name is the value of --only. Long runs and
- * byte counts are not repeated, so that the series takes about half an hour on 2 cores.
+ * The options of ./run for each section; the section's name is the value of --only. Each time that README
+ * shows is measured three times. Byte counts and the other long runs are not repeated.
  * @type {Record<string, { pairs: number, size?: number, hosts?: number, flags?: string[], isInMemory?: boolean }>}
  */
 export const SECTIONS = {
   'disks-bytes': { pairs: 1, flags: ['--path=qcow2'] },
-  boot: { pairs: 1 },
+  boot: { pairs: 3 },
   'files-again': { pairs: 3, size: SIZE },
-  files: { pairs: 3, size: SIZE, flags: ['--path=^(one file|20,000)'] },
-  fleet: { pairs: 1, isInMemory: true, flags: ['--path=^(32 hosts, 20 Mbit/s|64 consumers, no limit), (rollout|libtorrent)'] },
+  files: { pairs: 3, size: 2 * SIZE, flags: ['--path=^(one file|20,000)'] },
+  fleet: { pairs: 3, isInMemory: true, flags: ['--path=^(32 hosts, 20 Mbit/s|64 consumers, no limit), (rollout|libtorrent)'] },
   'job-bytes': { pairs: 1, flags: ['--path=first'] },
-  'job-time': { pairs: 1, flags: ['--path=rebuilt'] },
+  'job-time': { pairs: 3, flags: ['--path=rebuilt'] },
   'links-https': { pairs: 3, size: SIZE, flags: ['--path=disk'] },
   'links-swarm': { pairs: 1, size: SIZE, isInMemory: true },
   transfer: { pairs: 1, size: SIZE },
@@ -55,7 +55,9 @@ export const TABLES = {
   files: [
     ...rows('files', 'rsync',
       ['large: seconds', 's', 'copy one file of {size}', { headline: 'copy one file of {size}' }],
-      ['small: seconds', 's', 'copy 20,000 files of 300 B to 40 kB', { headline: 'copy 20,000 small files' }]),
+      ['large, AES-GCM: seconds', 's', 'the same', { peer: 'rsync with AES-GCM', headline: 'the same' }],
+      ['small: seconds', 's', 'copy 20,000 files of 300 B to 40 kB', { headline: 'copy 20,000 small files' }],
+      ['small, AES-GCM: seconds', 's', 'the same', { peer: 'rsync with AES-GCM' }]),
     ...rows('files-again', 'rsync',
       ['small', 's', 'update a folder in which 10 small files changed', { headline: 'update a folder in which 10 small files changed' }],
       ['large', 's', 'the same, if 1 MB of its file of {size} also changed']),

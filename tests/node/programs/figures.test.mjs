@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { readResults, renderFiles, selectFigures } from '../../bench/figures.mjs';
+import { TABLES } from '../../bench/published.mjs';
 
 const CONDITIONS = { version: '1.2.3', commit: 'abcdef01', machine: 'a laptop', pairs: 3 };
 const FLEET = { ...CONDITIONS, figures: { '32 hosts, 20 Mbit/s: seconds': { firn: 1.5, peer: 6 } } };
@@ -12,6 +13,13 @@ const BOOT = { ...CONDITIONS, figures: { 'login: seconds': { firn: 10, peer: 40 
 test('the plot and the tables agree with the data file', () => {
   for (const [file, content] of renderFiles(readResults()))
     assert.equal(readFileSync(file, 'utf8'), content, `${file} is outdated; run node tests/bench/figures.mjs`);
+});
+
+test('each time in README is the median of at least three runs', () => {
+  const results = readResults();
+  const times = Object.values(TABLES).flat().filter(({ headline, bars, unit }) => (headline || bars) && /^µ?s$/.test(unit));
+  assert.ok(times.length > 0);
+  assert.deepEqual(times.filter(({ section }) => results[section].pairs < 3).map(({ task }) => task), []);
 });
 
 test('other results change both, and the bars are proportional to the times', () => {
