@@ -423,9 +423,9 @@ test('a backup is not replaced by a database that the node has created after a l
   writeFileSync(join(node.dir, 'firn.db'), '');
   await node.restart();
 
-  const { code, err } = await node.cli(['backup', dir]);
-  assert.notEqual(code, 0);
-  assert.match(err, /the node has lost the firn\.db that .* has.*restore that backup, or choose another directory/i);
+  const refused = await node.cli(['backup', dir]);
+  assert.notEqual(refused.code, 0);
+  assert.match(refused.err, /the node has lost the firn\.db that .* has.*restore that backup, or choose another directory/i);
   assert.deepEqual(names(dir), before);
   await backup(node, `${dir}.other`);
 
@@ -450,9 +450,9 @@ test('a damaged key of a document is reported, is not served, and replaces no ba
   assert.ok((await node.call('GET', '/api/v1/docs/notes/entries/Xhe%20damaged%20key')).status >= 400);
 
   for (const [to, message] of [[dir, /keeps its earlier one/], [`${dir}.first`, /is damaged, and so is its copy/]]) {
-    const { code, err } = await node.cli(['backup', to]);
-    assert.notEqual(code, 0);
-    assert.match(err, message);
+    const failed = await node.cli(['backup', to]);
+    assert.notEqual(failed.code, 0);
+    assert.match(failed.err, message);
   }
   assert.ok(existsSync(join(`${dir}.first`, 'firn.db')));
   await node.stop();
