@@ -93,9 +93,7 @@ describe('stages', { concurrency: 3 }, () => {
     assert.match((await job.succeed(['publish', '--status', 'app', '--wait'])).err, /not waited for h2 \(offline\)/);
 
     canary.child.kill('SIGKILL');
-    // The limit of the stage also applies to the second replica, which a busy machine may deliver later.
-    const published = await job.cli(publish('four', ...staged, '--timeout', '1s'));
-    assert.ok(published.code === 0 || /is published, but no other member has fetched it yet/.test(published.err), published.err);
+    await job.succeed(publish('four', ...staged, '--timeout', '1s'));
     await job.fails(['publish', '--status', 'app', '--wait'], code.failed, /h0 has not applied the revision within 1 s/);
     await job.fails(publish('five', '--stages', 'role=typo', '--wait'), code.failed, /No online follower has the label role=typo/);
     await job.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
