@@ -276,9 +276,12 @@ describe('signed channels', { concurrency: 3 }, () => {
       const image = { ref: `debian:${version}`, hash, bytes: disks[version] };
       assert.ok(await hasReplica(host, image));
       await promote(member, version);
-      const key = '/cluster/kv/firn/channels/debian/stable?consistency=local';
+      const key = 'firn/channels/debian/stable';
+      const { status, revision } = await callKey(member, 'GET', key);
+      assert.equal(status, 200);
+      // A follower acknowledges a write before it applies it, so the host may still lack the key.
       await until('the host has the key', async () =>
-        JSON.stringify(await host.api('GET', key)) === JSON.stringify(await member.api('GET', key)));
+        (await callKey(host, 'GET', key, { query: '?consistency=local' })).revision === revision);
       await refuses(host, /^stable: it is not signed$/);
       return image;
     };
