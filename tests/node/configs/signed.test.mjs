@@ -356,7 +356,7 @@ test('the key reaches neither a revision nor the command of a follower', async (
 
 test('a signature expires, and unchanged content renews it', async (t) => {
   const follower = newSite(t, 'app-expiring').start(host);
-  await publish(member, 'app-expiring', '1', ci, '--expires', '2s', '--timeout', '1');
+  await publish(member, 'app-expiring', '1', ci, '--expires', '2s');
   assert.match((await untilReported('app-expiring', { failed_revision: 1 })).error, /expired/);
   assert.equal((await get(host, 'app-expiring')).code, 'config_not_found');
   await newSite(t, 'app-expiring').refuses(member, /follower refuses.*expired/, '--publisher', ci.key);

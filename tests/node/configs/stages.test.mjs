@@ -93,7 +93,8 @@ describe('stages', { concurrency: 3 }, () => {
     assert.match((await job.succeed(['publish', '--status', 'app', '--wait'])).err, /not waited for h2 \(offline\)/);
 
     canary.child.kill('SIGKILL');
-    await job.succeed(publish('four', ...staged, '--timeout', '1s'));
+    // --timeout also limits the wait for a second replica, which this earlier content already has.
+    await job.succeed(publish('two', ...staged, '--timeout', '1s'));
     await job.fails(['publish', '--status', 'app', '--wait'], code.failed, /h0 has not applied the revision within 1 s/);
     await job.fails(publish('five', '--stages', 'role=typo', '--wait'), code.failed, /No online follower has the label role=typo/);
     await job.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
