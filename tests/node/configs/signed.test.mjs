@@ -356,7 +356,12 @@ test('the key reaches neither a revision nor the command of a follower', async (
 
 test('a signature expires, and unchanged content renews it', async (t) => {
   const follower = newSite(t, 'app-expiring').start(host);
-  await publish(member, 'app-expiring', '1', ci, '--expires', '2s');
+  // The host rejects a signature that has expired on its way, and then nothing is published.
+  await until('the host accepts the signature before it expires', async () => {
+    const result = await host.cli(['publish', 'app-expiring', folderOf({ a: '1' }), '--sign', ci.file, '--expires', '2s']);
+    if (result.code !== code.ok) assert.match(result.err, /expired/);
+    return result.code === code.ok;
+  });
   assert.match((await untilReported('app-expiring', { failed_revision: 1 })).error, /expired/);
   assert.equal((await get(host, 'app-expiring')).code, 'config_not_found');
   await newSite(t, 'app-expiring').refuses(member, /follower refuses.*expired/, '--publisher', ci.key);
