@@ -1,3 +1,7 @@
+/* c-ares 1.34 deprecates functions whose replacements 1.18 lacks. Its header
+ * reads this macro. */
+#define CARES_NO_DEPRECATED
+
 #include <ares.h>
 #include <assert.h>
 #include <netdb.h>
@@ -27,9 +31,6 @@
  *
  * A channel knows the servers that /etc/resolv.conf named when it was made. It
  * is made anew when it is old and nothing is under way. */
-/* c-ares 1.18 to 1.34 will do. What 1.34 calls out of date is all that 1.18
- * has. */
-#define CARES_NO_DEPRECATED
 
 #define TRY_MS 1500 /* the first wait for a server; each further is longer */
 #define TRIES 3
