@@ -7,14 +7,14 @@ option(FIRN_PROGRAMS "build firnd and firn" ${PROJECT_IS_TOP_LEVEL})
 option(FIRN_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(FIRN_INSTALL "install what was built" ${PROJECT_IS_TOP_LEVEL})
 option(FIRN_WERROR "warnings are errors" ${PROJECT_IS_TOP_LEVEL})
-option(FIRN_FAST "compile quickly, for tests only: no warnings or hardening" OFF)
+option(FIRN_FAST "compile quickly, for tests only: few warnings, and no hardening" OFF)
 option(FIRN_FUZZ "libFuzzer programs from tests/fuzz (clang)" OFF)
 set(FIRN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
 
 include(cmake/flags.cmake)
 if(FIRN_FAST)
-  # The options for warnings and hardening cost time even with -w.
-  set_property(DIRECTORY PROPERTY COMPILE_OPTIONS -w -fno-strict-aliasing)
+  # The options for warnings and hardening cost time. -w would also silence the errors.
+  set_property(DIRECTORY PROPERTY COMPILE_OPTIONS ${always_errors} -fno-strict-aliasing)
 endif()
 include(cmake/deps.cmake)
 include(cmake/folder.cmake)

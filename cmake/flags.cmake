@@ -27,6 +27,9 @@ add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes
   -Wmissing-prototypes -Wpointer-arith -Wwrite-strings -Wvla -Wundef
   -Wno-unused-parameter -Wno-missing-field-initializers
   -fno-strict-aliasing -fno-omit-frame-pointer)
+# Such code can truncate a pointer or a result. gcc refuses it by default only since version 14.
+set(always_errors -Werror=implicit-function-declaration -Werror=implicit-int -Werror=int-conversion)
+add_compile_options(${always_errors})
 if(FIRN_WERROR)
   add_compile_options(-Werror)
 endif()
