@@ -1,4 +1,5 @@
-# Every library we use, with the oldest version that is known to work.
+# Every library we use, with the oldest version that is known to work. scripts/install-deps
+# has the same versions.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(uv REQUIRED IMPORTED_TARGET libuv>=1.44)
@@ -53,6 +54,10 @@ if(FIRN_STATIC_NGTCP2)
   endforeach()
   set_target_properties(PkgConfig::ngtcp2 PROPERTIES
     INTERFACE_LINK_LIBRARIES "${archives}")
+else()
+  # scripts/build-library makes only archives, whose code is position independent.
+  set(archives ${ngtcp2_LINK_LIBRARIES})
+  list(FILTER archives INCLUDE REGEX "/libngtcp2[^/]*[.]a$")
 endif()
 
 option(FIRN_STATIC_RAFT "link libraft statically" OFF)

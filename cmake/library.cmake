@@ -7,7 +7,7 @@
 # `firn::firn` is what others link. In a build of Firn alone, and installed, it is the
 # shared library. In a build with FetchContent it is the static one, unless
 # BUILD_SHARED_LIBS is on. With FIRN_STATIC_NGTCP2 there is only the static one, because
-# the archives of ngtcp2 are not made for shared libraries.
+# Debian's archives of ngtcp2 are not made for shared libraries.
 include(GNUInstallDirs)
 
 firn_folder(lib firn_server_node)
@@ -24,7 +24,7 @@ set(requires libuv libsodium gnutls sqlite3 libngtcp2 libngtcp2_crypto_gnutls av
 set(parts base formats crypto trust limits store quic dht discovery blobs peers gossip transfers
   documents relay server_config server_auth server_node)
 list(TRANSFORM parts REPLACE "(.+)" "$<TARGET_FILE:firn_\\1>")
-if(FIRN_STATIC_NGTCP2)
+if(archives)
   list(APPEND parts ${archives})
   list(REMOVE_ITEM modules ngtcp2)
   list(REMOVE_ITEM requires libngtcp2 libngtcp2_crypto_gnutls)
