@@ -1,15 +1,19 @@
 // Headless Chromium, and the errors and warnings that it reports.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 
 import { chromium } from 'playwright-core';
 
 import { until } from './wait.mjs';
 
+// Ubuntu's chromium-browser is a script that starts a snap. The snap may be absent, and cannot
+// read the tests' temporary files.
+const isSnapStub = (path) => statSync(path).size < 65536 && readFileSync(path, 'latin1').includes('/snap/bin/');
+
 // The headless shell is Chromium without its window, which costs a second of CPU for each context.
 const program = process.env.CHROMIUM ??
   ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
-    .map((name) => `/usr/bin/${name}`).find(existsSync);
+    .map((name) => `/usr/bin/${name}`).find((path) => existsSync(path) && !isSnapStub(path));
 
 /** Why there is no browser to test with, or false. */
 export const missing = process.env.NO_NAMESPACE
