@@ -2,15 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 
 import { code, lines } from './lib/cli.mjs';
 import { startNode } from './lib/cluster.mjs';
 import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
+import { listen } from './lib/server.mjs';
 import { checkAlone, checkCluster, checkResponses, get, readText, startMember, untilResponses } from './lib/stored_cluster.mjs';
 import { until } from './lib/wait.mjs';
 
@@ -177,7 +181,8 @@ const RELAY_ADDRESS = '10.9.9.9'; // of the iroh relay in the settings and invit
 const accepts = async (node, cwd, token) => (await node.call('GET', '/api/v1/images',
   { headers: { authorization: `Bearer ${readText(cwd, `${token}.token`)}` } }).catch(() => ({}))).status === 200;
 const hasBlob = async (node, hash) => (await node.call('GET', `/api/v1/blobs/${hash}/status`, asOwner(node))).body.state === 'complete';
-const valuesOf = async (node) => Object.fromEntries(lines(await node.output(['docs', 'export', 'hosts'])).map(({ key, value }) => [key, value]));
+const valuesOf = async (node, document = 'hosts', ...flags) =>
+  Object.fromEntries(lines(await node.output(['docs', 'export', document, ...flags])).map(({ key, value }) => [key, value]));
 const untilWritable = (node) => until('a key can be written', async () => (await node.cli(['kv', 'set', 'written', 'again'])).code === code.ok);
 const publishFile = async (node, cwd, file) => JSON.parse(await node.output(['publish', 'app', file, '--json'], { cwd })).revision;
 
@@ -247,4 +252,120 @@ test('a cluster of 0.7.0 has all its data, and continues its uploads and lifetim
     await untilResponses(b, { '/overlays?doubtful=true': { items: [{ version: 'listed' }, { version: 'moved' }] } });
   });
   await t.test('two months later', () => scoped((scope) => checkTwoMonthsLater(scope, top, after(60 * 86_400))));
+});
+
+const SERVICE_PORT = 9400; // of the service that d of 0.8.0 has registered
+const JOBS = { 'batch/2/0': 'waiting', current: '2' };
+
+const startGuest = (scope, top, stored) =>
+  startMember(scope, top, 'g', { ...stored, nodeOptions: { ...stored.nodeOptions, listen: '127.0.0.1:9006' } });
+const untilValues = (node, expected, ...args) =>
+  until(`the document has ${JSON.stringify(expected)}`, async () => isDeepStrictEqual(await valuesOf(node, ...args), expected));
+
+/** A backup has no Raft log, so the saved keys of c must suffice, including the changes that were appended to them. */
+async function recoverWithoutLog(scope, data) {
+  const top = unpackReleased(tempDir(scope), '0.8.0', 'cluster');
+  for (const name of readdirSync(join(top, 'c/raft')))
+    if (/^(metadata|open-|\d)/.test(name)) rmSync(join(top, 'c/raft', name));
+  const c = await startMember(scope, top, 'c', { ...data, nodeOptions: nodeOptionsAt(top, data.written + 60) });
+  await c.succeed(['cluster', 'recover', '--yes']);
+  await untilWritable(c);
+  for (const [key, value] of Object.entries(data.keys)) assert.equal(await c.output(['kv', 'get', key]), value);
+  await c.fails(['kv', 'get', 'appended/deleted'], code.notFound, /appended\/deleted/);
+}
+
+/** The tag and the channel have moved since this client began its downloads. */
+async function resumeDownloads({ a }, stored, cwd) {
+  const headers = { authorization: `Bearer ${readText(cwd, 'reader.token')}`, 'user-agent': 'released', range: 'bytes=4096-' };
+  for (const [path, sum] of Object.entries(stored.rest_of_downloads))
+    assert.equal(createHash('sha256').update(await a.api('GET', path, { headers })).digest('hex'), sum, path);
+}
+
+async function repeatDiscardedChanges({ a, b, c }) {
+  const [file] = readdirSync(join(b.dir, 'raft')).filter((name) => name.startsWith('discarded-'));
+  for (const input of readText(b.dir, 'raft', file).trim().split('\n')) await c.succeed(['kv', 'txn'], { input });
+  assert.equal(await a.output(['kv', 'get', 'lost/text']), 'say "é"');
+  assert.deepEqual([...await get(a, '/cluster/kv/lost/binary')], [0, 255, 10]);
+  await a.fails(['kv', 'get', 'stored/deleted'], code.notFound, /stored\/deleted/);
+}
+
+/** The guest receives the fold that it has missed, and the next value of an author that has an auxiliary. */
+async function updateGuest({ t, c }, top, stored) {
+  const g = await startGuest(t, top, stored);
+  await g.succeed(['docs', 'sync', 'jobs']);
+  await untilValues(g, JOBS, 'jobs');
+  const author = readText(top, 'client/authors').split('\n')[1];
+  await c.succeed(['docs', 'set', 'hosts', 'own', 'changed', '--author', author]);
+  await untilValues(g, { own: 'changed', 'own/key': 'long' }, 'hosts', '--author', author);
+}
+
+/** A restart has not dropped the names of the queued and the paused download. */
+async function finishWaitingDownloads({ b }, stored, cwd) {
+  await b.succeed(['resume', readText(cwd, 'paused.transfer')]);
+  for (const { hash, name } of stored.waiting)
+    await untilResponses(b, { [`/blobs/${hash}/status`]: { state: 'complete', names: [name] } });
+}
+
+/** On a, several uploads share a pack. On c, one blob has 70 names. */
+async function removeSharedContent({ a, c }, stored) {
+  const [removed, kept] = [stored.packed.slice(0, 25), stored.packed.slice(25)];
+  await a.succeed(['rm', '--force', ...removed]);
+  for (const hash of removed) assert.ok(!await hasBlob(a, hash), hash);
+  await a.succeed(['verify', ...kept]);
+  for (let i = 1; i < 70; i++) await c.api('DELETE', `/blobs/${stored.copied}?name=copy-${String(i).padStart(2, '0')}.txt`, asOwner(c));
+  await checkResponses(c, { [`/blobs/${stored.copied}/status`]: { state: 'complete', names: ['copy-00.txt'] } });
+}
+
+/** Three times, d has booted app:stable after a version of db. */
+async function checkPrediction({ a, d }) {
+  const [stable, newer] = [await a.addImage('app:4'), await a.addImage('app:5'), await a.addImage('db:4')];
+  await a.succeed(['images', 'promote', 'app:4', 'stable']);
+  await untilResponses(d, { '/images/app/stable': { version: '4' }, '/images/app/5': { version: '5' }, '/images/db/4': { version: '4' } });
+  await d.api('GET', '/images/db/4/disk', { headers: { range: 'bytes=0-511' } });
+  await until('d has prefetched app:stable', () => hasBlob(d, stable.hash));
+  assert.ok(!await hasBlob(d, newer.hash));
+}
+
+async function checkDoubtsAndFoldLater(scope, top, stored) {
+  const members = await Promise.all([...'abc'].map((name) => startMember(scope, top, name, stored)));
+  const [a, b] = members;
+  for (const node of members) await untilWritable(node);
+  for (const node of members) await node.succeed(['prune']);
+  for (const hash of stored.bases) assert.ok(await hasBlob(a, hash), 'the base of an overlay of e');
+  await a.succeed(['docs', 'set', 'jobs', 'batch/1/7', 'again']);
+  await b.succeed(['docs', 'join', await a.quiet('docs', 'share', 'jobs'), 'jobs']);
+  for (const node of [a, b]) await untilValues(node, { ...JOBS, 'batch/1/7': 'again' }, 'jobs');
+}
+
+// c was once recovered alone, which discarded changes of a and b. d is a consumer. The member e had overlays, and was
+// removed. g is a guest of two documents, and was off when keys were deleted and folded.
+test('a cluster of 0.8.0 has all its data, and continues its downloads and documents', WITH_MOUNTS, async (t) => {
+  const top = unpackReleased(tempDir(t), '0.8.0', 'cluster');
+  const data = releasedData('0.8.0');
+  const after = (seconds) => ({ ...data, nodeOptions: nodeOptionsAt(top, data.written + seconds) });
+  const [stored, cwd] = [after(60), join(top, 'client')];
+  await listen(t, createServer((request, response) => response.end(request.url)), SERVICE_PORT, '127.0.0.1');
+  await t.test('without the Raft log', () => scoped((scope) => recoverWithoutLog(scope, data)));
+  await scoped(async (scope) => {
+    await checkResponses(await startGuest(scope, top, stored), stored.alone.g);
+    // No download can end while b is alone. A slow one occupies its only slot.
+    const b = await startMember(scope, top, 'b', stored);
+    await checkResponses(b, { '/transfers': { items: stored.waiting } });
+    await b.succeed(['cancel', readText(cwd, 'slow.transfer')]);
+  });
+  await checkCluster(t, top, stored, async (start) => {
+    const { a, b } = start;
+    await until('b can call the service of d', async () => (await b.cli(['services', 'call', '--node', 'd', 'echo', '/vms'])).out === '/vms');
+    if (!start.isRestart) return;
+
+    await resumeDownloads(start, stored, cwd);
+    await repeatDiscardedChanges(start);
+    await updateGuest(start, top, stored);
+    await finishWaitingDownloads(start, stored, cwd);
+    await removeSharedContent(start, stored);
+    await checkPrediction(start);
+    await a.succeed(['images', 'rm', 'vm:listed']);
+    await untilResponses(b, { '/overlays?doubtful=true': { items: [{ version: 'deleted' }, { version: 'listed' }] } });
+  });
+  await t.test('two months later', () => scoped((scope) => checkDoubtsAndFoldLater(scope, top, after(60 * 86_400))));
 });

@@ -21,6 +21,7 @@ const v030 = { ...releasedPrograms('0.3.0'), level: 3 };
 const v040 = { ...releasedPrograms('0.4.0'), level: 4 };
 const v060 = { ...releasedPrograms('0.6.0'), level: 5 };
 const v070 = { ...releasedPrograms('0.7.0'), level: 6 };
+const v080 = { ...releasedPrograms('0.8.0'), level: 6 };
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 
 async function start(scope, name, daemon, client, options) {
@@ -148,4 +149,6 @@ describe('a mixed cluster', { concurrency: true }, () => {
     () => scoped((scope) => mixAndUpgrade(scope, v060, v060)));
   test('a leader of 0.7.0 works with current members and consumers, and through an upgrade', { skip: v070.skip },
     () => scoped((scope) => mixAndUpgrade(scope, v070, v070)));
+  test('a leader of 0.8.0 works with current members and consumers, and through an upgrade', { skip: v080.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, v080, v080)));
 });

@@ -17,6 +17,7 @@ import { until } from './lib/wait.mjs';
 const v050 = { ...releasedPrograms('0.5.0'), number: '0.5.0', level: 4 };
 const v060 = { ...releasedPrograms('0.6.0'), number: '0.6.0', level: 5 };
 const v070 = { ...releasedPrograms('0.7.0'), number: '0.7.0', level: 6 };
+const v080 = { ...releasedPrograms('0.8.0'), number: '0.8.0', level: 6 };
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 const { folderOf } = configHelpers(fileScope());
 const WAIT = ['--wait', '--timeout', '90s'];
@@ -220,7 +221,7 @@ async function upgradeDuringRollouts(scope, old) {
   for (const host of hosts) assert.equal((await host.api('GET', '/images/web/stable')).version, '2');
 }
 
-for (const old of [v050, v060, v070]) {
+for (const old of [v050, v060, v070, v080]) {
   const { number, skip } = old;
   describe(`releases with ${number}`, { concurrency: true }, () => {
     test(`a mixed cluster releases under a leader of ${number}`, { skip },
