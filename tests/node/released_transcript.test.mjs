@@ -14,7 +14,7 @@ import { runScript } from './transcript/script.mjs';
 import { Transcript } from './transcript/transcript.mjs';
 
 const { PREVIOUS, FIRND, FIRN } = process.env;
-const previous = PREVIOUS ? { firnd: `${PREVIOUS}/firnd`, firn: `${PREVIOUS}/firn` } : releasedPrograms('0.7.0');
+const previous = PREVIOUS ? { firnd: `${PREVIOUS}/firnd`, firn: `${PREVIOUS}/firn` } : releasedPrograms('0.8.0');
 const current = { firnd: FIRND, firn: FIRN };
 
 test('additions pass, and other changes are differences', () => {

@@ -17,6 +17,10 @@ const CURL = 'curl -fsSk --oauth2-bearer ${FIRN_TOKEN:-$METRICS_TOKEN} $FIRN_URL
 const WITHOUT_LEADER = 'sed s/leader/voter/';
 const WITHOUT_TRAFFIC = 'grep -v -e ^transferred -e ^saved';
 const MACHINE_CHECKS = 'time|disk|tasks'; // of `firn doctor`; they depend on the machine and its load
+// The exit code can depend on the machine, so this prints whether it agrees with the report.
+// The checks nat and peers depend on the connections of the moment.
+const DOCTOR = 'firn doctor >report; code=$?; grep -q ^fail report; echo $((code + $?)); ' +
+  `cut -c 1-17 report | grep -Ev '^ | (${MACHINE_CHECKS}|nat|peers) ' | sort -u`;
 const ROLLOUT_TEXTS = ['summary', 'message', 'cause', 'reason'];
 const converges = true;
 
@@ -82,6 +86,15 @@ async function peers({ laptop, ivy }) {
   await ivy.run('firn --node atlas node -q', { expect: code.failed });
 }
 
+/** What a script reads from the commands that a terminal shows differently. @param {Hosts} hosts */
+async function summaries({ laptop, atlas, ivy, oak }) {
+  await oak.run(`firn --help | grep -Eo -e '^usage: firn' -e '^  [a-z]+  ' -e '--[a-z]+' | tr -d ' '`, { growing: ['out'] });
+  for (const host of [laptop, ivy, oak])
+    await host.run(`firn status | sed -E 's/[0-9.]+ ([KMGTP]i)?B/SIZE/g'`, { converges, measured: columns(0) });
+  await oak.run(DOCTOR, { converges, growing: ['out'] });
+  await atlas.run('firn remote status --json', { ignored: ['fingerprint', 'certificate_sha256'] });
+}
+
 /** @param {Hosts} hosts */
 async function files({ laptop, birch, hazel, ivy, oak }) {
   const events = await laptop.subscribe('/events?types=blob_added,blob_removed,tag');
@@ -132,6 +145,39 @@ async function files({ laptop, birch, hazel, ivy, oak }) {
   await watch(hazel, 'firn events --json --types tag', hazel, 'firn tag daily $REPORT; firn untag daily', 'null');
 }
 
+/** A job replaces the content of a tag, and later needs the previous content. @param {Hosts} hosts */
+async function tags({ cedar }) {
+  for (const [tag, query] of [['report', ''], ['build', '&keep=cache']]) {
+    const variable = `FORMER_${tag.toUpperCase()}`;
+    await cedar.request(`PUT /blobs?tag=${tag}${query}`, { body: `yesterday's ${tag}` });
+    await cedar.run(`firn ls -q --tag ${tag}`, { save: variable });
+    await cedar.request(`PUT /blobs?tag=${tag}${query}`, { body: `today's ${tag}` });
+    await cedar.prepare('firn prune');
+    await cedar.request(`GET /blobs/$${variable}/status`);
+    await cedar.request(`PUT /tags/${tag}`, { json: { hash: `$${variable}` } });
+    await cedar.request(`GET /tags/${tag}/content`);
+  }
+  await cedar.request('POST /blobs', { body: 'without a name' });
+  await cedar.request('GET /files', { unordered: ['items'] });
+  await cedar.run('firn ls -l', { unordered: ['out'] });
+}
+
+/** A removal by name ends only that name. @param {Hosts} hosts */
+async function names({ cedar }) {
+  await cedar.run('echo first >plan.txt; firn add -q plan.txt', { save: 'PLAN' });
+  await cedar.run('echo second >plan.txt; firn add plan.txt && firn rm $PLAN --name plan.txt && firn get plan.txt -o -');
+  await cedar.request('GET /blobs/$PLAN/status', { expect: 404 });
+  await cedar.run('echo same | tee copy{1..66} >&2; firn add -q copy{1..66} | uniq && firn get copy1 -o -');
+
+  await cedar.run('echo photo | tee photo.jpg >photo.bak; firn add -q photo.jpg', { save: 'PHOTO' });
+  await cedar.prepare('firn add photo.bak && firn ticket $PHOTO');
+  // cron mails whatever a job prints, also on standard error.
+  await cedar.run('firn rm -q photo.jpg plan.txt 2>&1');
+  await cedar.request('GET /shares?content=$PHOTO');
+  await cedar.prepare('firn shares --revoke $PHOTO && mkdir album && cp photo.jpg album && firn add album');
+  await cedar.run('firn rm -q --force photo.bak && firn get $PHOTO -o -');
+}
+
 /** A follower restarts while its service is stopped, and has nothing to apply. @param {Hosts} hosts */
 async function stoppedService({ birch }) {
   const follow = 'firn follow standby standby --exec "echo running >state" --health "grep -q running state"';
@@ -155,6 +201,7 @@ async function folders({ atlas, hazel }) {
   await atlas.run('cp -a site b; echo $PWD/b/.env >rules; firn add $PWD/b --exclude-from rules >&2 && firn ls b');
   await atlas.run(String.raw`cp -a site c; printf '%s\n' c '+ /bin/run' '/*/*' "$(dirname $PWD)/*/*/*" '/srv/*/.env' >rules; ` +
     'firn add $PWD/c --exclude-from rules >&2 && firn ls c');
+  await atlas.run('cp -a site d; echo "$(dirname $PWD)/*/d/.env" >rules; firn add $PWD/d --exclude-from rules >&2 && firn ls d');
   await atlas.run('echo >growing; while echo >>growing; do sleep 0.01; done & firn add -q growing >hash; code=$?; kill $!; ' +
     'firn rm growing >&2; exit $code');
 }
@@ -194,6 +241,23 @@ async function documents({ laptop, birch, hazel, ivy }) {
   await ivy.run('firn docs get cluster-config motd');
   await ivy.run('firn docs set cluster-config motd mine', { expect: code.failed });
   await watch(laptop, 'firn docs watch notes', laptop, 'firn docs set notes colour red', 'colour', { measured: columns(0) });
+}
+
+/** A script frees the old values of a document, and then empties it. @param {Hosts} hosts */
+async function cleanUp({ birch, cedar }) {
+  await cedar.prepare('firn docs new queue && firn docs set queue owner cedar && for n in {1..9}; do firn docs set queue done/$n yes; done');
+  await cedar.run('printf cedar | b3sum --no-names', { save: 'SUPERSEDED' });
+  await cedar.run('firn docs share --write queue', { save: 'QUEUE_TICKET' });
+  await birch.prepare('firn docs join $QUEUE_TICKET queue && firn docs set queue owner birch && firn docs sync queue cedar');
+  await cedar.until('/docs/queue/entries/owner', (value) => value === 'birch');
+  await cedar.run('firn docs rm --prefix queue done/');
+  await cedar.run('firn prune >&2 && firn get $SUPERSEDED -o -');
+  // Background work can leave other cached files.
+  await cedar.run('firn prune --superseded | grep $SUPERSEDED');
+  await cedar.request('GET /blobs/$SUPERSEDED/status', { expect: 404 });
+  await cedar.run('firn docs set queue done/1 again && firn docs export queue');
+  await cedar.run('firn docs rm --prefix queue "" && firn docs ls queue');
+  await birch.until('/docs/queue/entries', ({ items }) => items.length === 0);
 }
 
 /** A key that is a prefix of another one has an auxiliary author. @param {Hosts} hosts */
@@ -251,6 +315,7 @@ async function images({ laptop, birch, hazel, ivy }) {
   await all(streams, (stream) => stream.until({ event: 'image', version: '2' }));
   await ivy.until('/images', { items: [{ channels: ['stable'] }, { version: '2' }] });
   await ivy.run('firn images ls');
+  await ivy.request('GET /images?brief=true', { converges });
   await ivy.request('GET /images/base/stable');
   await ivy.run('firn images url base:stable');
   await ivy.run('firn images get base:stable -o disk && cksum disk');
@@ -314,8 +379,8 @@ async function configurations({ job, birch, hazel, ivy }) {
   await job.run('mkdir app; echo one >app/text; firn publish app app -m first');
   const followers = await all([hazel, ivy], (host) => host.spawn(FOLLOW));
   await job.until('/configs/app/rollout', { counts: { done: 2 } });
-  // 0.7.0 can lose the event `applied` of a new follower, so only stop() requires those that it has sent.
-  await all(streams, (stream) => stream.until({ news: 'published' }));
+  for (const name of ['hazel', 'ivy']) await streams[0].until({ news: 'applied', node_name: name });
+  await streams[1].until({ news: 'applied', node_name: 'hazel' });
   for (const stream of streams) await stream.stop();
 
   await job.run('echo two >app/text; firn publish app app --stages ring=first --settle 0 --wait');
@@ -356,10 +421,16 @@ async function services({ laptop, atlas, birch, hazel, ivy }) {
   await laptop.request('POST /services/inventory/call/hosts', { json: {}, headers: { 'x-firn-node': 'birch' } });
   await birch.run('firn services call inventory');
   for (const name of ['cedar', 'hazel']) await laptop.run(`firn --node ${name} services call inventory`, { expect: code.notFound });
-  await ivy.run('firn services call inventory; echo $?');
+  await ivy.run('firn services call inventory', { expect: code.notDelivered });
   await birch.run('firn services rm inventory');
   await events.until({ news: 'removed' });
   await events.stop();
+
+  await hazel.run('firn services register vms $ECHO');
+  await laptop.run('firn --node hazel services ls');
+  await laptop.run('firn --node hazel services call vms /start -d {}');
+  await laptop.run('firn services call vms', { expect: code.notFound });
+  await hazel.run('firn services rm vms');
 }
 
 /** @param {Hosts} hosts */
@@ -375,6 +446,7 @@ async function monitoring({ laptop, ivy }) {
   }
   await ivy.request('GET /node', { converges, measured: ['peers.*'], ignored: ['*ticket', 'relay_candidates', 'observed_addresses'] });
   await ivy.run('firn status | sed -n 1p', { converges });
+  await ivy.request('GET /transfers/stats', { converges, ignored: ['totals', 'rates', 'peers', 'seconds', 'minutes'] });
   await laptop.run('firn audit -n 1', { converges });
 }
 
@@ -418,9 +490,13 @@ async function overlays({ laptop, job, birch, hazel }) {
 
 /** A restart clears the errors that the script has caused, so that only lasting findings remain. @param {Hosts} hosts */
 async function restart({ laptop, job, atlas, hazel, ivy }) {
-  // The exit code can depend on the machine, so the step prints whether it agrees with the report.
-  const doctor = 'firn doctor --strict >report; code=$?; grep -Ev "^(ok| )" report >problems; echo $((code + $?)); ' +
+  // As in DOCTOR, the first line says whether the exit code agrees with the report.
+  const strictDoctor = 'firn doctor --strict >report; code=$?; grep -Ev "^(ok| )" report >problems; echo $((code + $?)); ' +
     `awk '$2 !~ /^(${MACHINE_CHECKS})$/ { print $1, $2 }' problems | sort`;
+  const verdict = `firn status --json | node -e 'const { problems, notices } = JSON.parse(fs.readFileSync(0)).verdict; ` +
+    `for (const entry of [...problems, ...notices]) /^(${MACHINE_CHECKS})$/.test(entry.check) || console.log("%j", entry)'`;
+  const download = `${CURL}/api/v1/tags/dump/content -L`;
+  await laptop.prepare(`${download} -o part && truncate -s 1000 part && ${CURL}/api/v1/blobs?tag=dump -T motd.txt`);
   await hazel.until('/overlays', ({ items }) => items.length === 0);
   await job.run('firn images rm vm:1');
   await laptop.until('/overlays?doubtful=true', ({ items }) => items[0]?.holder);
@@ -430,8 +506,11 @@ async function restart({ laptop, job, atlas, hazel, ivy }) {
     await node.restart();
     await node.until('/cluster', { keys: { state: 'ready' } });
     await client.run(`firn logs --level warn | awk -v since=$(cat stopped) '$1 >= since { print $2, $3 }' | sort -u`);
-    await client.run(doctor, { converges });
+    await client.run(strictDoctor, { converges });
+    await client.run(DOCTOR, { converges, growing: ['out'] });
+    await client.run(verdict, { converges, ignored: ['texts', '*remedy', 'rank'] });
   }
+  await laptop.run(`${download} -C - -o part && cksum part`);
 }
 
 /** @param {Hosts} hosts */
@@ -494,6 +573,7 @@ export async function runScript(transcript, publisher) {
   // The image "base" needs no signature, so that plain requests can change it.
   const trust = `--trust.publishers=${publisher.entry('web', 'large', 'vm', 'config:*')}`;
   await all(Object.entries(LABELS), ([name, labels]) => hosts[name].start([`--node.labels=${labels}`, trust]));
-  for (const part of [cluster, peers, files, stoppedService, folders, documents, authors, keys, images, rollouts, configurations,
-    services, monitoring, uploads, overlays, errors, departure, afterwards, tokens, restart]) await part(hosts);
+  for (const part of [cluster, peers, summaries, files, tags, names, stoppedService, folders, documents, cleanUp, authors, keys,
+    images, rollouts, configurations, services, monitoring, uploads, overlays, errors, departure, afterwards, tokens, restart])
+    await part(hosts);
 }
