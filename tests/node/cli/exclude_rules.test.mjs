@@ -1,5 +1,5 @@
-// Gives generated rules to --exclude and --exclude-from, on a sender and on a receiver. Each path that
-// 0.7.0 or rsync treats differently must belong to a named class. LISTS and SEED select other rules.
+// Gives generated rules to --exclude and --exclude-from, on a sender and on a receiver. Each path that rsync
+// treats differently must belong to a named class, and the latest release must agree. LISTS and SEED select other rules.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
-const released = releasedPrograms('0.7.0');
+const released = releasedPrograms('0.8.0');
 const [SEED, LISTS] = [Number(process.env.SEED ?? 1), Number(process.env.LISTS ?? 25)];
 const OPTIONS = ['--exclude', '--exclude-from'];
 
@@ -112,12 +112,8 @@ const isStray = ({ line }) => /^\s|\s$|^[-+] \s/.test(line);
 const REPEATED_SLASH = { only: '--exclude', name: 'a full path may repeat a slash before its first wildcard', when: (r, e) =>
   isAbsolute(r) && /^[^*?[]*\/\//.test(r.pattern) && matchesFull({ pattern: r.pattern.replace(/\/+/g, '/') }, e) };
 
-const FROM_RELEASE = [
-  { name: 'a wildcard stands for the named folder or one above it', when: (r, e) => isAbsolute(r) && !isLiteralUpToSite(r) && matchesFull(r, e) },
-  REPEATED_SLASH,
-];
-
 const FROM_RSYNC = [
+  { name: 'a wildcard stands for the named folder or one above it', when: (r, e) => isAbsolute(r) && !isLiteralUpToSite(r) && matchesFull(r, e) },
   { name: 'a rule may be a full path', when: (r, e) => isAbsolute(r) && matchesFull(r, e) },
   REPEATED_SLASH,
   { name: 'a rule may begin with the name of the folder', when: ({ pattern }, e) => /^\/?site\//.test(pattern) &&
@@ -182,7 +178,7 @@ async function runFirn(node, client, c, option, list, ticket) {
   return { affected: new Set(paths.map((path) => path.slice('site/'.length)).flatMap((path) => [path, `${path}/`])), err };
 }
 
-test(`each difference from 0.7.0 and from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
+test(`the latest release agrees, and each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
   { skip: released.skip || (!existsSync('/usr/bin/rsync') && 'no rsync here') }, async (t) => {
     const node = await Firnd.start(t);
     const [folders, empty, work] = [makeFolders(t), tempDir(t), writeFiles(tempDir(t), { 'site/new': '' })];
@@ -207,13 +203,13 @@ test(`each difference from 0.7.0 and from rsync has a class (SEED=${SEED}, LISTS
       for (const leaf of c.leaves) {
         const isLeftOut = !now.affected.has(leaf);
         const what = `${leaf} is ${isLeftOut ? 'left out' : 'affected'}`;
-        if (before.affected?.has(leaf) === isLeftOut) account('0.7.0', isLeftOut && explain(FROM_RELEASE, c, option, leaf, true), what);
+        if (before.affected?.has(leaf) === isLeftOut) fault(`${what}, unlike the latest release`);
         if (theirs?.has(leaf) === isLeftOut) account('rsync', explain(FROM_RSYNC, c, option, leaf, isLeftOut), what);
       }
 
       const isWarned = /is not applied to/.test(now.err);
       const names = (r, leaf) => entriesOf(c, leaf).some((e) => (e.isFolder || !r.needsFolder) && matchesFull(r, e));
-      if (isWarned) found.add(`0.7.0, ${option}: warns of a rule that is not applied`);
+      if (isWarned) found.add(`rsync, ${option}: warns of a rule that is not applied`);
       if (isWarned && !rules.some((r) => r.pattern.startsWith('.') || c.leaves.some((leaf) => names(r, leaf)))) fault('a needless warning');
       // A lone rule that matches the real path of a file excludes something, or is reported.
       if (!isWarned && rules.length === 1 && /^(- )?[^-+#;!\s]/.test(rules[0].line) && !rules[0].needsFolder &&
@@ -236,5 +232,5 @@ test(`each difference from 0.7.0 and from rsync has a class (SEED=${SEED}, LISTS
     }
     for (const [name, count] of Object.entries(counts).sort()) t.diagnostic(`${count} lists differ from ${name}`);
     assert.equal(faults.slice(0, 40).join('\n'), '');
-    for (const option of OPTIONS) assert.ok(counts[`0.7.0, ${option}: ${FROM_RELEASE[0].name}`] > 0, `${option} applies no such full path`);
+    for (const option of OPTIONS) assert.ok(counts[`rsync, ${option}: ${FROM_RSYNC[0].name}`] > 0, `${option} applies no such full path`);
   });

@@ -1,5 +1,5 @@
-// Services on a consumer, and bursts of calls to examples/vm_service.py. One member runs the previous
-// release. cluster/hostile_consumer covers a consumer that announces services.
+// Services on a consumer, and bursts of calls to examples/vm_service.py. One member runs 0.7.0,
+// if it was built. cluster/hostile_consumer covers a consumer that announces services.
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -40,7 +40,7 @@ test('a consumer receives only the calls that name it', async () => {
   assert.equal(await caller.quiet('--node', 'hazel', 'services', 'ls'), 'echo');
 });
 
-test('a member of the previous release calls a consumer by name', { skip: released.skip }, async () => {
+test('a member of 0.7.0 calls a consumer by name', { skip: released.skip }, async () => {
   assert.equal(await older.output(['services', 'call', '--node', 'hazel', 'echo']), older.id);
   await older.fails(['services', 'call', 'echo'], code.notFound, /no member offers/);
 });

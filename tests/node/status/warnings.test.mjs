@@ -107,9 +107,9 @@ describe('warnings', { concurrency: true }, () => {
     await assertWarnings(node, UNCLEAN, ['atlas: atlas']);
   });
 
-  test('a crash is a loss, and a stop or a departure is not', { skip: released.skip }, async (t) => {
+  test('a crash is a loss, and a stop or a departure is not', async (t) => {
     const hosts = [...await startNodes(t, ['crashes', 'stops', 'leaves'], NODE),
-      await startNode(t, { ...NODE, name: 'older', program: released.firnd })];
+      await startNode(t, { ...NODE, name: 'older', program: released.skip ? undefined : released.firnd })];
     const [crashes, stops, leaves, older] = hosts;
     const members = await startMembers(t, hosts);
 
