@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "flushes.h"
 #include "raft/dump.h"
 #include "test.h"
 
@@ -35,6 +36,7 @@ static void apply(enum kv_kind kind, const char *key, size_t value_len)
     buf_clear(&b);
 }
 
+/* A successful save must survive a power cut. */
 static enum err save(void)
 {
     enum err e;
@@ -42,6 +44,7 @@ static enum err save(void)
     CHECK_OK(dump_prepare(&dump, kv, applied, now_ms));
     e = dump_write(&dump, path);
     dump_finish(&dump, e);
+    CHECK(e != ERR_OK || flushes_is_durable());
     return e;
 }
 
@@ -65,6 +68,7 @@ static bool save_rewrites(void)
 static void open_dump(unsigned large_keys)
 {
     snprintf(path, sizeof path, "%s/state", test_dir());
+    flushes_watch(path);
     CHECK_OK(kv_new(&kv));
     dump_init(&dump);
     applied = now_ms = 0;
@@ -223,6 +227,18 @@ TEST(dump, failed_writes_keep_the_saved_keys_and_lose_no_change)
     CHECK(appended != ERR_OK && rewritten != ERR_OK);
     CHECK_OK(dump_read(path, NULL, &at));
     CHECK_EQ_U64(at.revision, 1);
+    apply(KV_PUT, "l", 1);
+    CHECK(save_rewrites());
+    check_and_close();
+}
+
+/* After a failed flush, the kernel may have dropped the record, so no other one may follow it. */
+TEST(dump, a_failed_flush_is_an_error_and_the_file_is_rewritten)
+{
+    open_dump(1);
+    apply(KV_PUT, "k", 1);
+    flushes.fail_at = 1;
+    CHECK_ERR(save(), ERR_IO);
     apply(KV_PUT, "l", 1);
     CHECK(save_rewrites());
     check_and_close();

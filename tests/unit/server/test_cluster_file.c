@@ -10,6 +10,7 @@
 #include "../peers/member_history.inc.h"
 #include "base/feature_level.h"
 #include "base/io.h"
+#include "flushes.h"
 #include "peers/membership/member_checkpoint.h"
 
 #define FOUNDER UINT32_MAX /* the number of its key */
@@ -83,6 +84,26 @@ TEST(cluster_file,
     CHECK_OK(members_remove(c.members, &founder, &id, 2000));
     CHECK_OK(cluster_file_save(&file, test_dir(), &c));
     check_file_has(members_fingerprint(c.members));
+    members_free(c.members);
+}
+
+TEST(cluster_file, appended_records_survive_a_power_cut_and_a_failed_flush)
+{
+    struct join_cluster c = create_cluster(FEATURE_LEVEL_FLEET, 200);
+    struct cluster_file file = {0};
+
+    flushes_watch(path);
+    CHECK_OK(cluster_file_save(&file, test_dir(), &c));
+    for (unsigned fail_at = 0; fail_at <= 1; fail_at++) {
+        struct node_id id = numbered_key(5000 + fail_at).id;
+        ino_t before = stat_file().st_ino;
+
+        CHECK_OK(members_add(c.members, &founder, &id, NULL, "", 1000));
+        flushes.fail_at = fail_at;
+        CHECK_OK(cluster_file_save(&file, test_dir(), &c));
+        CHECK(flushes_is_durable());
+        CHECK((stat_file().st_ino == before) == (fail_at == 0));
+    }
     members_free(c.members);
 }
 

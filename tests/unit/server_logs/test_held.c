@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "flushes.h"
 #include "test.h"
 
 #define MIB (1u << 20)
@@ -95,6 +96,20 @@ TEST(held, repeated_lines_are_stored_once)
     CHECK_EQ_U64(count_lines(&h, "n1"), 15);
     CHECK_EQ_U64(count_lines(&h, "01000000"), 15);
     CHECK_EQ_U64(count_lines(&h, "0100000"), 0);
+}
+
+TEST(held, acknowledged_lines_survive_a_power_cut)
+{
+    struct held_logs h = open_held(MIB);
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/logs/%s-01%062d.log", test_dir(), h.cluster,
+             0);
+    flushes_watch(path);
+    for (uint64_t id = 1; id <= 2; id++) {
+        CHECK(ship(&h, 1, id, id) == LOG_MSG_STORED);
+        CHECK(flushes_is_durable());
+    }
 }
 
 TEST(held, a_sender_whose_clock_was_set_back_loses_no_line)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/io.h"
+#include "flushes.h"
 #include "test.h"
 
 static char path[PATH_MAX], state_path[PATH_MAX];
@@ -22,7 +23,9 @@ static void write_spool(void)
     CHECK_OK(spool_open(&s, path));
     snprintf(s.etag, sizeof s.etag, "\"a b\"");
     CHECK_OK(spool_append(&s, "data", 4));
+    flushes_watch(path);
     CHECK_OK(spool_save(&s));
+    CHECK(flushes_is_durable());
     CHECK_OK(spool_append(&s, zeros, sizeof zeros));
     spool_close(&s);
 }
