@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync,
-  utimesSync, writeFileSync } from 'node:fs';
+  truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +19,7 @@ import { callKey } from '../lib/kv.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { asOwner } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { fileOf, stateOf } from '../lib/stored.mjs';
+import { fileOf, flipBit, stateOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SMALL = Number(process.env.FIRN_BACKUP_BLOBS ?? 600);
@@ -377,16 +377,44 @@ test('a backup keeps its copy of a file that the node has lost or damaged', asyn
     assert.ok((await copy.getBytes(hash)).equals(files[i]));
 });
 
-/** Stops the node, and changes the first byte of each occurrence of the texts in its database. */
-async function damageDatabase(node, ...texts) {
-  await node.stop();
-  const path = join(node.dir, 'firn.db');
+test('a truncated or hard-linked earlier copy of a file is not taken for a complete one', async (t) => {
+  const node = await startNode(t);
+  const [linked, dir] = [join(tempDir(t), 'linked'), join(tempDir(t), 'backup')];
+  const [truncated, flipped] = await Promise.all(['truncated', 'flipped'].map(async (name) =>
+    (await node.addBytes(content(name, 100_000))).hash));
+  await backup(node, linked);
+  execFileSync('cp', ['-a', linked, dir]);
+  // The backup makes reflinks where it can.
+  for (const hash of [truncated, flipped]) execFileSync('ln', ['-f', fileOf(node, hash), fileOf({ dir: linked }, hash)]);
+  truncateSync(fileOf({ dir }, truncated), 50_000);
+  flipBit(fileOf({ dir }, flipped), 0);
+  for (const hash of [truncated, flipped]) {
+    flipBit(fileOf(node, hash), 0);
+    assert.equal((await node.cli(['verify', hash])).code, code.mismatch);
+  }
+
+  const { kept, incomplete } = await backup(node, linked);
+  assert.deepEqual([kept, incomplete.count], [0, 2]);
+  assert.ok((await backup(node, dir)).incomplete.names.includes(truncated));
+  // A backup does not read a copy that has the right size, so the restored node must verify it.
+  const copy = await restored(t, dir);
+  await until('the restored node has noticed the damage', async () => await stateOf(copy, flipped) === 'partial');
+});
+
+/** Changes the first byte of each occurrence of the texts in the database of a directory. */
+function damageTexts(dir, texts) {
+  const path = join(dir, 'firn.db');
   const bytes = readFileSync(path);
   for (const text of texts) {
     assert.ok(bytes.includes(text), `firn.db has ${text}`);
     while (bytes.includes(text)) bytes.write('X', bytes.indexOf(text));
   }
   writeFileSync(path, bytes);
+}
+
+async function damageDatabase(node, ...texts) {
+  await node.stop();
+  damageTexts(node.dir, texts);
   await node.restart();
 }
 
@@ -410,6 +438,23 @@ test('a backup keeps its copy of a small file or value that is damaged in the da
   const copy = await restored(t, dir);
   assert.deepEqual([String(await copy.getBytes(unread.hash)), String(await copy.getBytes(verified.hash)),
     await copy.quiet('docs', 'get', 'notes', 'key')], texts);
+});
+
+test('a backup takes no small file from a damaged earlier copy', async (t) => {
+  const node = await startNode(t);
+  const dir = join(tempDir(t), 'backup');
+  const texts = ['a file that nobody reads', 'a file that is verified', 'a file that the node still has'];
+  const [unread, verified, intact] = await Promise.all(texts.map(async (text) => (await node.addBytes(Buffer.from(text))).hash));
+  await backup(node, dir);
+  damageTexts(dir, texts);
+  await damageDatabase(node, texts[0], texts[1]);
+  assert.equal((await node.cli(['verify', verified])).code, code.mismatch);
+
+  const { kept, incomplete } = await backup(node, dir);
+  assert.deepEqual([kept, incomplete.names], [0, [unread, verified].sort()]);
+  const copy = await restored(t, dir);
+  for (const hash of [unread, verified]) assert.equal(await stateOf(copy, hash), 'partial');
+  assert.equal(String(await copy.getBytes(intact)), texts[2]);
 });
 
 test('a backup is not replaced by a database that the node has created after a loss', async (t) => {
@@ -483,6 +528,31 @@ test('a backup keeps its copy of a pack that the node has lost or damaged', asyn
     await (await restored(t, dir)).succeed(['get', 'site'], { cwd: to });
     execFileSync('diff', ['-r', cwd, to]);
   }
+});
+
+test('a backup replaces its truncated copy of a pack, and does not rely on a hard link to a damaged one', async (t) => {
+  const node = await startNode(t);
+  const [cwd, linked, dir] = [tempDir(t), join(tempDir(t), 'linked'), join(tempDir(t), 'backup')];
+  mkdirSync(join(cwd, 'site'));
+  for (const name of 'abc') writeFileSync(join(cwd, 'site', name), content(name, 100_000));
+  await node.succeed(['add', 'site'], { cwd });
+  await backup(node, linked);
+  execFileSync('cp', ['-a', linked, dir]);
+  const packs = names(dir).filter((name) => name.endsWith('.pack'));
+  assert.ok(packs.length > 0);
+
+  for (const pack of packs) truncateSync(join(dir, pack), 1000);
+  await backup(node, dir);
+  for (const pack of packs) assert.ok(readFileSync(join(dir, pack)).equals(readFileSync(join(node.dir, pack))), pack);
+
+  for (const pack of packs) {
+    const path = join(node.dir, pack);
+    execFileSync('ln', ['-f', path, join(linked, pack)]);
+    writeFileSync(path, noise(statSync(path).size));
+  }
+  await node.cli(['verify', 'site']);
+  const { kept, incomplete } = await backup(node, linked);
+  assert.deepEqual([kept, incomplete.count], [0, 3]);
 });
 
 test('a backup that breaks off leaves the one before it whole', async (t) => {
