@@ -3,7 +3,8 @@
  * An error is never an answer. A request that informs a decision returns its error to the caller,
  * and api_find() separates "absent" from the errors. Only a function with "hint" in its name may
  * discard an error. Its result decorates the output or saves work, and its failure implies nothing.
- * tests/lint/lint.py enforces this.
+ * An error is also discarded if it becomes a bool, or if a condition tests it and nothing reads its
+ * message. tests/lint/lint.py enforces this.
  *
  * Thread: the one that owns `c->http`. */
 #pragma once

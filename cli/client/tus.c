@@ -126,8 +126,8 @@ static bool set_address(struct tus_client *t, const char *id)
 
 /* Set the address if an earlier command left an upload of this file. An upload of its earlier
  * content is deleted, and so is one that would not verify the known hash.
- * Returns false if the node has no list of uploads. */
-static bool find_upload(struct tus_client *t)
+ * Returns false after any failure, which the plain upload then reports or avoids. */
+static bool find_upload_as_hint(struct tus_client *t)
 {
     json_t *list = NULL, *item;
     size_t i;
@@ -178,7 +178,7 @@ static char *make_creation_path(const struct tus_client *t)
 /* Returns false after any failure. Unless the catalogue refused the image, the plain upload then
  * reports the failure, or succeeds: a released node does not forward the headers of tus, and the
  * number of resumable uploads is limited. */
-static bool create_upload(struct tus_client *t)
+static bool create_upload_as_hint(struct tus_client *t)
 {
     char length[48], metadata[128], *path = make_creation_path(t);
     const char *const headers[] = {VERSION_HEADER, length, metadata, NULL};
@@ -409,11 +409,11 @@ static enum err send_with_retries(struct tus_client *t, bool is_resumed)
  * deleted during a request stays deleted. */
 static enum err upload_on_any_member(struct tus_client *t)
 {
-    for (unsigned i = 0; i < BEGINNINGS_MAX && find_upload(t); i++) {
+    for (unsigned i = 0; i < BEGINNINGS_MAX && find_upload_as_hint(t); i++) {
         bool is_resumed = t->address[0] != '\0';
         enum err e;
 
-        if (!is_resumed && !create_upload(t)) {
+        if (!is_resumed && !create_upload_as_hint(t)) {
             /* The node may have created an upload, whose space would stay reserved. */
             if (t->reply->is_broken || http_is_proxy_failure(t->reply))
                 continue;

@@ -279,9 +279,9 @@ static bool has_advanced(const json_t *before, const json_t *now)
 }
 
 /* Only the member that accepted a preload knows that its version was deleted, and that member may
- * have failed. A query of the version goes to all listed members. */
-static bool has_lost_version(struct cli *c, const json_t *rollout,
-                             struct errmsg *em)
+ * have failed. A query of the version goes to all listed members. After an error, the wait continues. */
+static bool hint_version_is_lost(struct cli *c, const json_t *rollout,
+                                 struct errmsg *em)
 {
     const char *name = api_str(rollout, "name"),
                *version = api_str(rollout, "version");
@@ -294,7 +294,7 @@ static bool has_lost_version(struct cli *c, const json_t *rollout,
     path_segment(&p, name);
     path_fixed(&p, "/");
     path_segment(&p, version);
-    if (api_call(c, "GET", path_text(&p), NULL, NULL, em) != ERR_NOT_FOUND)
+    if (api_call(c, "GET", path_text(&p), NULL, NULL, NULL) != ERR_NOT_FOUND)
         return false;
     err_set(
         em,
@@ -332,7 +332,7 @@ static enum err poll_rollout(struct cli *c, struct path *path,
         *last = rollout;
         if (now >= w->end_ms || !has(rollout, "outcome", "open"))
             break;
-        if (has_lost_version(c, rollout, em))
+        if (hint_version_is_lost(c, rollout, em))
             return ERR_CONFLICT;
         if (now >= noted_ms + (has_advanced(noted, rollout) ? NOTE_MIN_MS
                                                             : NOTE_MAX_MS)) {

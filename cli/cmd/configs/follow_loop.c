@@ -511,7 +511,7 @@ static enum err choose_node(struct follower *f, struct errmsg *em)
 }
 
 /* Unlike the reader, this job continues while a command blocks the loop. */
-static enum err hold_presence(struct cli *c, void *arg, struct errmsg *em)
+static enum err send_presence_hints(struct cli *c, void *arg, struct errmsg *em)
 {
     struct follower *f = arg;
 
@@ -728,7 +728,7 @@ enum err follow_run(struct cli *c, const struct follow_config *config,
                     .arg = &f,
                     .wake_fd = wake_fd,
                     .cli = *c},
-        .presence = {.run = hold_presence,
+        .presence = {.run = send_presence_hints,
                      .arg = &f,
                      .wake_fd = wake_fd,
                      .cli = *c},
