@@ -394,41 +394,84 @@ def find_requests(every):
     return found
 
 
-def last_argument(body, at):
-    """The last argument of the call whose arguments begin at `at`."""
+def last_argument(body: str, at: int) -> tuple[str, int]:
+    """The last argument of the call whose arguments begin at `at`, and the
+    index after the call."""
     depth, start = 0, at
     while depth > 0 or body[at] != ")":
         depth += (body[at] in "([{") - (body[at] in ")]}")
         at += 1
         if depth == 0 and body[at - 1] == ",":
             start = at
-    return body[start:at].strip()
+    return body[start:at].strip(), at + 1
+
+
+def result_use(head: str, body: str, begin: int, end: int) -> str:
+    """What a function does with the error code in body[begin:end]: "dropped",
+    "kept", "condition" if a branch or loop only tests it, and "bool" if it
+    becomes any other truth value."""
+    start = max(body.rfind(c, 0, begin) for c in ";{}") + 1
+    before, after = body[start:begin].strip(), body[end:].lstrip()
+    branch = re.search(r"\b(if|while)\s*\(", before)
+    is_condition = branch and (before.count("(", branch.start()) >
+                               before.count(")", branch.start()))
+    while re.search(r"(^|return|[^\w\s])\s*\($", before) and after[0] == ")":
+        before, after = before[:-1].rstrip(), after[1:].lstrip()
+    if (re.search(r"\(void\)\s*!?$", before) or
+            (after[0] == ";" and re.search(r"(^|\)|\belse)$", before)
+             and not before.endswith("(bool)"))):
+        return "dropped"
+    if (re.search(r"(==|!=|!|&&|\|\||\(bool\)|\b(if|while)\s*\()$", before) or
+            after.startswith(("==", "!=", "&&", "||", "?"))):
+        return "condition" if is_condition else "bool"
+    if before.endswith("return"):
+        return "bool" if re.match(r"(static )?bool\b", head) else "kept"
+    target = re.search(r"(\w+) [|&]?=$", before)
+    return "bool" if target and re.search(
+        rf"\bbool\b[^;()]*\b{target[1]}\b", head + ";" + body) else "kept"
+
+
+def is_only_tested(head: str, body: str, begin: int) -> bool:
+    """Is the result of the call at `begin` assigned to a local variable that
+    is read, but never returned, stored or passed on?"""
+    target = re.search(r"(?<![\w.>*])(\w+) =\s*$", body[:begin])
+    if target is None:
+        return False
+    reads = re.compile(rf"(?<![\w.>]){target[1]}\b(?! =\s)")
+    uses = [result_use(head, body, *read.span())
+            for read in reads.finditer(body, begin)]
+    return bool(uses) and "kept" not in uses
 
 
 def check_discarded_errors(tree):
-    """See cli/client/api.h. A call discards an error if it drops the result,
-    or if nothing can read the message."""
+    """See cli/client/api.h. A call discards an error if it drops the result or
+    turns it into a bool, or if nothing can read the message. A function may
+    merely test the result if it reads the message itself."""
     every = list(client_functions(tree))
     requests = find_requests(every)
     has_message = {(path if head.startswith("static") else None, name)
                    for path, _, name, head, _ in every
                    if re.search(r"struct errmsg \*\w+\)$", head)}
-    for path, line, name, _, body in every:
+    for path, line, name, head, body in every:
         if "hint" in name or path in SELECTS_MEMBER:
             continue
-        calls = [(call, last_argument(body, call.end())
-                  if keys & has_message else "")
-                 for call in CALL.finditer(body)
-                 if (keys := {(None, call[1]), (path, call[1])} & requests)]
-        written = [last for _, last in calls]
-        unread = {f"&{local}" for local
-                  in re.findall(r"struct errmsg (\w+)", body)
-                  if len(re.findall(rf"\b{local}\b", body)) - 1 ==
-                  written.count(f"&{local}")}
-        for call, last in calls:
-            if (re.search(r"\(void\)\s*!?\s*$", body[:call.start()]) or
-                    last in unread or last == "NULL" or
-                    last.startswith("&(struct errmsg)")):
+        calls = []
+        for call in CALL.finditer(body):
+            if keys := {(None, call[1]), (path, call[1])} & requests:
+                last, end = last_argument(body, call.end())
+                calls.append((call, last if keys & has_message else "", end))
+        written = [last for _, last, _ in calls]
+        is_read = {f"&{local}": len(re.findall(rf"\b{local}\b", body)) - 1 >
+                   written.count(f"&{local}")
+                   for local in re.findall(r"struct errmsg (\w+)", body)}
+        for call, last, end in calls:
+            use = result_use(head, body, call.start(), end)
+            is_kept = (use == "kept" and
+                       not is_only_tested(head, body, call.start()))
+            # A message in a field is kept for another function.
+            is_reported = is_read.get(last, is_kept or last.startswith("&"))
+            if (use in {"dropped", "bool"} or not is_reported or
+                    last == "NULL" or last.startswith("&(struct errmsg)")):
                 tree.problem(path, line + line_of(body, call.start()),
                              f"the error of {call[1]}() is discarded; return "
                              "it, or use api_find() or api_hint()")

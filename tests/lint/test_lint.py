@@ -67,6 +67,16 @@ def problems(changes):
     return text
 
 
+def client(name, statement, result="void"):
+    """A function of the client, with `statement` in line 10."""
+    return {"cli/cmd/a.c":
+            "/* Sends. */\n"
+            "static enum err query(int c, struct errmsg *em)\n{\n"
+            "    return http_send(c, em);\n}\n\n"
+            f"static {result} {name}(bool *found, struct errmsg *em)\n{{\n"
+            f"    struct errmsg why = {{0}};\n    {statement}\n}}\n"}
+
+
 class Lint(unittest.TestCase):
     def sees(self, changes, words):
         text = problems(changes)
@@ -313,14 +323,6 @@ class Lint(unittest.TestCase):
                   "openapi/x.yaml:1: no file docs/a.md")
 
     def test_only_a_hint_discards_the_error_of_a_request(self):
-        def client(name, statement):
-            return {"cli/cmd/a.c":
-                    "/* Sends. */\n"
-                    "static enum err query(int c, struct errmsg *em)\n{\n"
-                    "    return http_send(c, em);\n}\n\n"
-                    f"static void {name}(struct errmsg *em)\n{{\n"
-                    f"    struct errmsg why = {{0}};\n    {statement}\n}}\n"}
-
         for statement in ("(void)!query(1, em);", "e = query(f(1, 2), NULL);",
                           "e = query(1, &(struct errmsg){0});",
                           "if (query(1, &why) == ERR_OK) act();"):
@@ -329,6 +331,47 @@ class Lint(unittest.TestCase):
             self.passes(client("hint_name", statement))
         self.passes(client("decide", "e = query(NULL, em);"))
         self.passes(client("decide", "if (query(1, &why)) warn(why.text);"))
+
+    def test_the_error_of_a_request_is_no_bool(self):
+        for form in ("return CALL == ERR_OK;", "return CALL != ERR_OK;",
+                     "return ERR_OK == CALL;", "return !CALL;", "return CALL;",
+                     "return (CALL) == ERR_NOT_FOUND;",
+                     "return a && CALL == ERR_OK;", "return CALL || a;",
+                     "return CALL == ERR_OK ? a : NULL;", "x = CALL ? 0 : 1;",
+                     "bool has_failed = CALL;", "*found = CALL;",
+                     "x = (bool)CALL;", "s->ok &= CALL == ERR_OK;",
+                     "if (a) return CALL == ERR_OK;", "act(CALL == ERR_OK);",
+                     "CALL;", "if (a) CALL;"):
+            for statement in (form.replace("CALL", "query(1, em)"),
+                              form.replace("CALL", "query(1, &why)") +
+                              " warn(why.text);"):
+                with self.subTest(statement):
+                    self.sees(client("decide", statement, "bool"),
+                              "a.c:10: the error of query() is discarded")
+            self.passes(client("hint_name", statement, "bool"))
+
+    def test_a_condition_on_the_error_of_a_request_needs_its_message(self):
+        for form in ("if (CALL == ERR_OK) act();", "while (CALL) wait();",
+                     "if (a && CALL != ERR_OK) return ERR_INVALID;",
+                     "e = CALL; if (e != ERR_OK) return ERR_INVALID;",
+                     "enum err e = CALL; *found = e == ERR_OK;"):
+            with self.subTest(form):
+                statement = form.replace("CALL", "query(1, em)")
+                self.sees(client("decide", statement),
+                          "a.c:10: the error of query() is discarded")
+                self.passes(client("decide", form.replace(
+                    "CALL", "query(1, &why)") + " warn(why.text);"))
+
+    def test_the_error_of_a_request_may_be_returned_or_passed_on(self):
+        for statement in ("return query(1, em);",
+                          "return a == 1 ? query(1, em) : query(2, em);",
+                          "if (a == 1) return explain(query(1, em), em);",
+                          "if ((e = query(1, em)) != ERR_OK) return e;",
+                          "e = query(1, em); *found = e == ERR_OK; return e;",
+                          "job->result = query(1, em);",
+                          "if (query(1, &job->error) == ERR_OK) act();"):
+            with self.subTest(statement):
+                self.passes(client("decide", statement, "enum err"))
 
     def test_a_path_of_one_machine(self):
         self.sees({"docs/a.md": "see " + "/" + "home/me/main\n"},
