@@ -9,6 +9,7 @@ import { commandNames } from '../lib/options.mjs';
 import { STEP_MS, until } from '../lib/wait.mjs';
 import { JOBS, NOT_TESTED, READERS, READERS_GIVEN } from './failed_requests/jobs.mjs';
 import { FAULTS, isWrite } from './failed_requests/proxy.mjs';
+import { REGRESSIONS } from './failed_requests/regressions.mjs';
 import { Scene } from './failed_requests/scene.mjs';
 import { changes, judgeEffect, judgeReport } from './failed_requests/verdict.mjs';
 
@@ -23,6 +24,21 @@ const isSample = /^\d+$/.test(selection);
 function sample(items, count, nameOf) {
   const rank = (item) => createHash('sha256').update(`${selection} ${nameOf(item)}`).digest().readUInt32BE();
   return isSample ? items.toSorted((a, b) => rank(a) - rank(b)).slice(0, count) : items;
+}
+
+const selectedJobs = sample(JOBS.filter(({ name }) => isSample || selection === 'all' || new RegExp(selection).test(name)),
+  SAMPLE.jobs, ({ name }) => name);
+
+/** The regressions of a job, and a sample of its other cases if the job is selected. */
+function choosePlans(job, requests) {
+  const regressions = REGRESSIONS[job.name] ?? {};
+  const plans = requests.flatMap((failing) => Object.keys(FAULTS).map((fault) => ({ failing, fault })))
+    .filter(({ failing, fault }) => job.omits !== `${failing} with ${fault}`);
+  const required = plans.filter(({ failing, fault }) => regressions[failing]?.includes(fault));
+  assert.equal(required.length, Object.values(regressions).flat().length,
+    `failed_requests/regressions.mjs names an unknown fault, or a request other than ${requests.join(', ')}`);
+  const sampled = selectedJobs.includes(job) ? sample(plans, SAMPLE.cases, ({ failing, fault }) => `${job.name} ${failing} ${fault}`) : [];
+  return plans.filter((plan) => required.includes(plan) || sampled.includes(plan));
 }
 
 /** Run the job without a fault, and record the changes after each of its writes. */
@@ -65,8 +81,7 @@ async function runJob(job) {
   try {
     const usual = await runAsUsual(job, scene);
     if (process.env.SHOW) console.log(job.name, usual);
-    const plans = usual.requests.flatMap((failing) => Object.keys(FAULTS).map((fault) => ({ failing, fault })));
-    const chosen = sample(plans, SAMPLE.cases, ({ failing, fault }) => `${job.name} ${failing} ${fault}`);
+    const chosen = choosePlans(job, usual.requests);
     const failures = [];
     let isIntact = false;
     for (const plan of chosen) {
@@ -88,9 +103,8 @@ async function runJob(job) {
 }
 
 describe('a command has its usual effect, or exits with an error that is true', { concurrency: 3 }, () => {
-  const jobs = JOBS.filter(({ name }) => isSample || selection === 'all' || new RegExp(selection).test(name));
-  assert.ok(jobs.length > 0, `no job matches ${selection}`);
-  for (const job of sample(jobs, SAMPLE.jobs, ({ name }) => name)) {
+  assert.ok(selectedJobs.length > 0, `no job matches ${selection}`);
+  for (const job of JOBS.filter((it) => selectedJobs.includes(it) || (isSample && it.name in REGRESSIONS))) {
     test(job.name, async (t) => {
       const { cases, failures } = await runJob(job);
       t.diagnostic(`${cases} cases, ${failures.length} failed`);
@@ -106,6 +120,10 @@ test('every command has a job, or is listed as one that changes nothing', async 
   assert.ok(commands.length > 100, 'the commands were read from the help');
   assert.deepEqual(commands.filter((command) => !lines.some((line) => `${line} `.startsWith(`${command} `))), [],
     'Add each of these commands to tests/node/cli/failed_requests/jobs.mjs.');
+});
+
+test('every regression names a job', () => {
+  assert.deepEqual(Object.keys(REGRESSIONS).filter((name) => !JOBS.some((job) => job.name === name)), []);
 });
 
 test('the commands that are listed as readers send no write, and change nothing', async (t) => {

@@ -136,6 +136,7 @@ const drainOfBirch = async ({ atlas, nodes: { birch } }) =>
  *   observe     returns further facts about the scene; `ignore` matches facts that differ between runs
  *   awaits      matches a change that may follow the end of the command
  *   mayDiffer   matches changes that may be added or missing if the command reports the failure
+ *   omits       a case that is not run, as "REQUEST with FAULT"
  *   mayPrint    matches further lines or notes that a successful command may print after a fault
  */
 const job = (line, given = [], options = {}) =>
@@ -192,7 +193,8 @@ export const JOBS = [
   job('images import web:1 $origin/disk', [origin], importer),
   job('images import web:2 $origin/disk --if-changed', [origin, 'images import web:1 $origin/disk'], { ...importer, isIdle: true }),
   job('images get web:stable -o disk', [channel]),
-  job('images overlay web:stable vm.qcow2', [channel]),
+  // A registration that is certainly refused is only a warning.
+  job('images overlay web:stable vm.qcow2', [channel], { omits: 'POST /overlays with a foreign 404' }),
   job('images overlay --unregister vm.qcow2', [overlay]),
   job('images overlay --register web:1 vm.qcow2', [overlay, 'images overlay --unregister vm.qcow2']),
   job('images commit vm.qcow2 web:2', [write({ disk: disk(1) }), 'images add web:1 disk --os linux', 'images overlay web:1 vm.qcow2',

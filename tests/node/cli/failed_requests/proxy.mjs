@@ -15,6 +15,7 @@ const respond = (status, type, body) => async ({ req, res }) => {
 /** The ways in which a request fails. Only the last one lets the node act. */
 export const FAULTS = {
   '502': respond(502, 'text/html', '<html><h1>502 Bad Gateway</h1></html>'),
+  'a foreign 404': respond(404, 'text/html', '<html><h1>404 Not Found</h1></html>'),
   'a foreign page': respond(200, 'text/html', '<html><h1>Please sign in</h1></html>'),
   'foreign JSON': respond(200, 'application/json', '{}'),
   async 'a close before the node acts'({ req }) {

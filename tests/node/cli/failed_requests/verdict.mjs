@@ -7,13 +7,14 @@
 import { code } from '../../lib/cli.mjs';
 
 const ADMITS_DOUBT = /may have (been )?(applied|acted)|outcome is unknown/i;
-const REPORTS_FAILURE = /\b502\b|is it a firn node|closed the connection|using \S+ instead|interrupted; retrying|Resuming the upload/;
+const REPORTS_FAILURE = /\b502\b|HTTP status 404|is it a firn node|closed the connection|using \S+ instead|interrupted; retrying|Resuming the upload/;
 const TRAFFIC = /^Uploaded \d/; // a repeated request counts too
 
 /** Statements of an error, each with the changes that contradict it. */
 const DENIALS = [
   [/channel .*was not (moved|changed)/, /firn\/channels\//],
-  [/(were not revoked|is still valid)/, /^- \/credentials/],
+  [/were not revoked/, /^- \/credentials (?!\{"kind":"login")/], // logins end with their user
+  [/is still valid/, /^- \/credentials/],
   [/\bnothing (was|has been) \w+|\b(was|has) not (left|published|demoted|removed)|did not start|is still a member|\bunchanged\b/i, /./],
 ];
 
@@ -63,7 +64,8 @@ function judgeError(usual, run) {
   // The command learns the outcome of a failed write only from a later write to the same resource.
   const isSuperseded = run.requests.slice(run.requests.indexOf(run.failing) + 1)
     .some((name) => name.startsWith(`${run.failing.split(' #')[0]} #`));
-  const doubtful = isSuperseded ? [] : usual.writes.get(run.failing) ?? [];
+  // Unlike a 502, a proxy's 404 shows that the request was not forwarded.
+  const doubtful = isSuperseded || run.fault === 'a foreign 404' ? [] : usual.writes.get(run.failing) ?? [];
   const isFalse = ([denial, contradiction]) => denial.test(run.err) && [...run.effect, ...doubtful].some((it) => contradiction.test(it));
   return [
     run.err === '' && 'an error without a message',
