@@ -40,6 +40,7 @@ endif()
 file(GLOB test_lib CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/lib/*.c)
 add_library(firn_test_lib STATIC ${test_lib})
 target_include_directories(firn_test_lib PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/lib)
+target_include_directories(firn_test_lib SYSTEM PRIVATE ${ngtcp2_INCLUDE_DIRS})
 target_link_libraries(firn_test_lib PUBLIC firn_base PkgConfig::jansson m)
 target_compile_definitions(firn_test_lib PUBLIC
   FIRN_VECTORS="${PROJECT_SOURCE_DIR}/tests/vectors"
@@ -68,7 +69,7 @@ set(waiting_folders discovery documents gossip lib peers quic relay server_api s
 # What tests/lib/fault.c can make fail, in our code alone: calls from inside
 # shared libraries are not seen by the linker.
 set(fault_wraps malloc calloc realloc reallocarray strdup strndup
-  posix_memalign aligned_alloc)
+  posix_memalign aligned_alloc ngtcp2_mem_default)
 list(TRANSFORM fault_wraps PREPEND "-Wl,--wrap=")
 
 add_library(firn_server ALIAS firn_server_node) # for unit/server

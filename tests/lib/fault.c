@@ -3,8 +3,10 @@
 #include "fault.h"
 
 #include <errno.h>
+#include <ngtcp2/ngtcp2.h>
 #include <stdatomic.h>
 #include <stddef.h>
+#include <stdlib.h>
 
 static atomic_uint countdown; /* 0: nothing will fail */
 static atomic_bool fired;
@@ -68,4 +70,37 @@ int __wrap_posix_memalign(void **out, size_t align, size_t size);
 int __wrap_posix_memalign(void **out, size_t align, size_t size)
 {
     return fails_now() ? ENOMEM : __real_posix_memalign(out, align, size);
+}
+
+static void *malloc_for_ngtcp2(size_t size, void *arg)
+{
+    return __real_malloc(size);
+}
+
+static void *calloc_for_ngtcp2(size_t count, size_t size, void *arg)
+{
+    return __real_calloc(count, size);
+}
+
+static void *realloc_for_ngtcp2(void *old, size_t size, void *arg)
+{
+    return __real_realloc(old, size);
+}
+
+static void free_for_ngtcp2(void *block, void *arg)
+{
+    free(block);
+}
+
+/* The wrappers also reach a static ngtcp2, which crashes after some failed
+ * allocations. This allocator bypasses them, as the shared library does. */
+const ngtcp2_mem *__wrap_ngtcp2_mem_default(void);
+const ngtcp2_mem *__wrap_ngtcp2_mem_default(void)
+{
+    static const ngtcp2_mem mem = {.malloc = malloc_for_ngtcp2,
+                                   .calloc = calloc_for_ngtcp2,
+                                   .realloc = realloc_for_ngtcp2,
+                                   .free = free_for_ngtcp2};
+
+    return &mem;
 }

@@ -56,6 +56,9 @@ class Handler(http.server.SimpleHTTPRequestHandler):
         self.send_header("Content-Length", "0")
         self.end_headers()
 
+    def log_message(self, *_: object) -> None:
+        pass
+
 
 def main() -> None:
     folder = Path(sys.argv[1]).resolve()
