@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -50,7 +51,7 @@ test('folders with standard tools', async (t) => {
   const stored = async () =>
     (await node.api('GET', '/blobs?limit=1000')).items.map(({ hash }) => hash);
 
-  await t.test('each kind of tar archive gives the collection of firn add', async () => {
+  await t.test('each kind of tar archive gives the collection of firn add', { skip: lacking('zstd') }, async () => {
     const at = (path) => join(cwd, 'p/dir', path);
     mkdirSync(at(`${'long'.repeat(40)}/${'deep'.repeat(40)}`), { recursive: true });
     mkdirSync(at('private'), 0o700);
@@ -139,7 +140,7 @@ test('folders with standard tools', async (t) => {
     await until('the files are discarded', async () => (await stored()).length === before.length);
   });
 
-  await t.test('rclone and wget fetch a folder, also through another node', async () => {
+  await t.test('rclone and wget fetch a folder, also through another node', { skip: lacking('rclone', 'wget') }, async () => {
     mkdirSync(join(cwd, 'site/sub dir#1/empty'), { recursive: true });
     for (const name of [...NAMES, 'index.html', 'sub dir#1/a?b'])
       writeFileSync(join(cwd, 'site', name), `<p>${name}`);

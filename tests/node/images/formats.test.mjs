@@ -1,6 +1,6 @@
 // Which files become images: complete, truncated, dependent on other files, or archives.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,11 +9,12 @@ import { gzipSync } from 'node:zlib';
 
 import { code } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 
 const SECTOR = 512;
 const DISK_BYTES = 2 << 20;
-const skip = spawnSync('qemu-img', ['--version']).status !== 0 && 'qemu-utils is not installed';
+const skip = lacking('qemu-img');
 
 const scope = fileScope();
 let node;

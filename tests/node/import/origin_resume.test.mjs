@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
+import { lacking } from '../lib/installed.mjs';
 import { assertLeavesNothing, compress, contentOf, digest, failure, file, imported, inOrder, startImport,
   startImporter, startOrigin } from '../lib/origin.mjs';
 import { until } from '../lib/wait.mjs';
@@ -14,7 +15,7 @@ const rangesOf = (origin, path) => origin.requests.filter(({ url }) => url === p
 const hasReceived = (node, { id }, bytes) => until(`${bytes} bytes are downloaded`,
   async () => (await node.transfer(id)).bytes_done === bytes);
 
-test('a dropped connection is resumed, with or without support by the origin', async (t) => {
+test('a dropped connection is resumed, with or without support by the origin', { skip: lacking('zstd') }, async (t) => {
   const origin = await startOrigin(t);
   const node = await startImporter(t, '127.0.0.1');
   const rest = `bytes=${CUT}-`;
