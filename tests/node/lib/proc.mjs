@@ -1,6 +1,5 @@
 // CPU time, memory and sockets of a process, from /proc.
 
-import { execFileSync } from 'node:child_process';
 import {
   readdirSync, readFileSync, readlinkSync, writeFileSync,
 } from 'node:fs';
@@ -22,8 +21,8 @@ export function children(pid) {
 }
 
 /** Whether SIGSTOP has reached every thread. */
-export const isStopped = (pid) =>
-  /^(T\n)+$/.test(execFileSync('ps', ['-L', '-o', 'state=', '-p', pid], { encoding: 'utf8' }));
+export const isStopped = (pid) => readdirSync(`/proc/${pid}/task`)
+  .every((thread) => /^State:\s+T /m.test(readFileSync(`/proc/${pid}/task/${thread}/status`, 'latin1')));
 
 function statusBytes(pid, name) {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');
