@@ -11,6 +11,7 @@ import { test } from 'node:test';
 import { code } from './lib/cli.mjs';
 import { clusterOf, startNode } from './lib/cluster.mjs';
 import { noise } from './lib/content.mjs';
+import { lacking } from './lib/installed.mjs';
 import { digest } from './lib/origin.mjs';
 import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
 import { tempDir } from './lib/scope.mjs';
@@ -47,7 +48,7 @@ async function checkLogins(node, { token, path, users, password }) {
   for (const user of users) await node.api('POST', '/session', { json: { user, password } });
 }
 
-test('a cluster of 0.2.0 has all its data, before and after its level rises', async (t) => {
+test('a cluster of 0.2.0 has all its data, before and after its level rises', { skip: lacking('b3sum') }, async (t) => {
   const top = unpackReleased(tempDir(t), '0.2.0', 'cluster');
   const stored = releasedData('0.2.0');
   await checkCluster(t, top, stored, async (start) => {
@@ -131,7 +132,7 @@ async function checkAdmission({ t, a, b, c, out, isRestart }, stored, secrets) {
   }
 }
 
-test('a cluster of 0.3.0 has all its data', async (t) => {
+test('a cluster of 0.3.0 has all its data', { skip: lacking('b3sum') }, async (t) => {
   const top = unpackReleased(tempDir(t), '0.3.0', 'cluster');
   const stored = releasedData('0.3.0');
   const secrets = JSON.parse(readText(top, 'secrets.json'));
@@ -231,7 +232,7 @@ async function checkChanges({ a, b, c, d }, cwd) {
 
 // b, c and d trust ci.key. They must keep refusing the unsigned debian:3 and revision 3 of nginx,
 // and a replayed move of debian:stable; data.json has their responses.
-test('a cluster of 0.4.0 has all its data', async (t) => {
+test('a cluster of 0.4.0 has all its data', { skip: lacking('b3sum') }, async (t) => {
   const top = unpackReleased(tempDir(t), '0.4.0', 'cluster');
   const stored = releasedData('0.4.0');
   const { token, invitation } = JSON.parse(readText(top, 'secrets.json'));

@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { firn, succeed } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { impliedBy, HOST, LISTEN, PAGE, PASSWORD, call, logIn, noHost as skip, openNode, setPassword }
   from '../lib/login.mjs';
 import { operations, ownerOnly } from '../lib/operations.mjs';
@@ -245,7 +246,7 @@ test('firn login stores a token, firn logout ends it', { skip }, async (t) => {
 
 // ---- behind a proxy -----------------------------------------------------------
 
-const noNginx = skip || (existsSync('/usr/sbin/nginx') ? false : 'no nginx here');
+const noNginx = skip || lacking('/usr/sbin/nginx', 'openssl');
 
 test('behind nginx on the same machine visitors need the password', { skip: noNginx }, async (t) => {
   const { startProxy } = await import('../lib/nginx_proxy.mjs');

@@ -10,6 +10,7 @@ import { code } from '../lib/cli.mjs';
 import { untilLinked } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasReplica, sql, storedEntries } from '../lib/stored.mjs';
@@ -154,7 +155,7 @@ async function settle(me, other) {
 }
 
 describe('images', { concurrency: 4 }, () => {
-  test('a neighbour cannot remove or replace an image, also after a restart', async (t) => {
+  test('a neighbour cannot remove or replace an image, also after a restart', { skip: lacking('sqlite3') }, async (t) => {
     const [me, other] = await startNeighbours(t);
     const image = await addImage(me, 'x:1');
     await me.succeed(['images', 'promote', 'x:1', 'stable']);
@@ -181,7 +182,7 @@ describe('images', { concurrency: 4 }, () => {
     await until('its owner has removed it', async () => !await hasReplica(me, image));
   });
 
-  test('a policy of a neighbour does not move a replica away', async (t) => {
+  test('a policy of a neighbour does not move a replica away', { skip: lacking('sqlite3') }, async (t) => {
     const [me, other] = await startNeighbours(t, {}, { args: ['--node.labels=site=there'] });
     const own = await addImage(me, 'x:1');
     const guest = await pushImage(me, other, 'y:1');
@@ -195,7 +196,7 @@ describe('images', { concurrency: 4 }, () => {
     assert.match((await me.succeed(['images', 'copies', 'x:1'])).out, /^me\tyes\t.*its own replica/m);
   });
 
-  test('replicas for neighbours take at most half of the space', async (t) => {
+  test('replicas for neighbours take at most half of the space', { skip: lacking('sqlite3') }, async (t) => {
     const [me, other] = await startNeighbours(t, { args: [`--store.quota=${10 * MB}`] });
     const first = await pushImage(me, other, 'a:1', 3 * MB);
     // Neither a restart nor a false size resets the space that the node has granted to
@@ -225,7 +226,7 @@ describe('images', { concurrency: 4 }, () => {
     await untilKept(me, third);
   });
 
-  test('cluster new keeps only the images of this node', async (t) => {
+  test('cluster new keeps only the images of this node', { skip: lacking('sqlite3') }, async (t) => {
     const [me, other] = await startNeighbours(t);
     const own = await addImage(me, 'x:1');
     await untilListed(other, 'x:1');
@@ -241,7 +242,7 @@ describe('images', { concurrency: 4 }, () => {
     assert.ok(await hasReplica(me, own) && await hasReplica(me, guest));
   });
 
-  test('a neighbour cannot release the replica of a former cluster', async (t) => {
+  test('a neighbour cannot release the replica of a former cluster', { skip: lacking('sqlite3') }, async (t) => {
     const [me, other] = await Promise.all([startNode(t, 'me'), startNode(t, 'other')]);
     await me.succeed(['cluster', 'new', '-q']);
     const image = await addImage(me, 'x:1');
@@ -258,7 +259,7 @@ describe('images', { concurrency: 4 }, () => {
     assert.ok(await hasReplica(me, image));
   });
 
-  test('the data of a released version is protected, and its replicas stay', { skip: old.skip },
+  test('the data of a released version is protected, and its replicas stay', { skip: old.skip || lacking('sqlite3') },
     async (t) => {
       const mine = { dir: tempDir(t), args: [`--store.quota=${10 * MB}`] };
       const [before, other] =

@@ -7,6 +7,7 @@ import { describe, test } from 'node:test';
 
 import { admit, untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { storedEntries, untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -230,7 +231,7 @@ test('the ticket of a blob does not open the blobs whose hashes it contains', as
   assert.equal(await guest.canFetch(host, inner), false);
 });
 
-test('the ticket of a document opens the values of all members, also after a restart',
+test('the ticket of a document opens the values of all members, also after a restart', { skip: lacking('sqlite3') },
   async (t) => {
     const [[host, member], guest] = await Promise.all([startMembers(t, 1), start(t)]);
     const doc = await newDoc(host);
@@ -285,7 +286,7 @@ const ENDINGS = {
 
 describe('open connections', { concurrency: true }, () => {
   for (const [ending, endAccess] of Object.entries(ENDINGS)) {
-    test(`${ending} ends a live document and a running download`, async (t) => {
+    test(`${ending} ends a live document and a running download`, { skip: lacking('sqlite3') }, async (t) => {
       const [[host], guest] =
         await Promise.all([startMembers(t, 0, ['--limits.upload=64KiB']), start(t)]);
       const [doc, hash] = [await newDoc(host), await addBlob(host, randomBytes(8 << 20))];
@@ -314,7 +315,7 @@ describe('open connections', { concurrency: true }, () => {
   }
 });
 
-test('a member of one cluster syncs a document of another, also after a restart', async (t) => {
+test('a member of one cluster syncs a document of another, also after a restart', { skip: lacking('sqlite3') }, async (t) => {
   const [[host], [guest]] = await Promise.all([startMembers(t, 0), startMembers(t, 0)]);
   const doc = await newDoc(host);
   const first = await put(host, doc);

@@ -11,12 +11,13 @@ import { code, fails, lines, program, succeed } from '../lib/cli.mjs';
 import { addMember, startCluster, startNode } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { clusterId, refusals, statement } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
-const skip = spawnSync('minisign', ['-v']).error !== undefined && 'needs minisign';
+const skip = lacking('minisign');
 const scope = fileScope();
 const { folderOf, tarOf } = configHelpers(scope);
 const dir = tempDir(scope);

@@ -15,6 +15,7 @@ import { connect, createServer } from 'node:tls';
 import { firn, succeed } from '../lib/cli.mjs';
 import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { arrives, FirnDoc } from '../lib/docs.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { HOST, LISTEN, PASSWORD, call, logIn, noHost as skip, openNode, setPassword }
   from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -115,13 +116,13 @@ async function assertEncrypted({ near, far }, port, seen) {
   return captured;
 }
 
-test('datagrams between nodes reveal no content, name, hash, key or value', async (t) => {
+test('datagrams between nodes reveal no content, name, hash, key or value', { skip: lacking('sqlite3') }, async (t) => {
   const nodes = await separatedNodes(t, false);
   const seen = [];
   await assertEncrypted(nodes, await forwardUdp(t, nodes.far, seen), seen);
 });
 
-test('a proxy that decrypts the TCP tunnel finds only encrypted datagrams', async (t) => {
+test('a proxy that decrypts the TCP tunnel finds only encrypted datagrams', { skip: lacking('sqlite3', 'openssl') }, async (t) => {
   const nodes = await separatedNodes(t, true);
   const seen = [];
   const captured = await assertEncrypted(nodes, await forwardTls(t, nodes.far, seen), seen);
@@ -225,7 +226,7 @@ test('a new cluster has new document keys', async (t) => {
   assert.notEqual((await metadata(a).info()).id, before);
 });
 
-test('a changed cluster.secret excludes the nodes that have the old one', async (t) => {
+test('a changed cluster.secret excludes the nodes that have the old one', { skip: lacking('sqlite3') }, async (t) => {
   const [a, b, old] = await Promise.all([1, 2, 3].map(() => start(t, { cluster: 'old' })));
   for (const node of [b, old]) await node.connect(a.peer);
   await metadata(a).put('first', '1');
@@ -255,7 +256,7 @@ test('a share opens a blob to everyone who knows its hash, until the share expir
   assert.ok(!await outsider.canFetch(a, brief));
 });
 
-test('a write ticket outlasts its revocation, but not a new document', async (t) => {
+test('a write ticket outlasts its revocation, but not a new document', { skip: lacking('sqlite3') }, async (t) => {
   const [[a], writer, reader] = await Promise.all([startMembers(t, 1), start(t), start(t)]);
   const notes = await FirnDoc.create(a, 'notes');
   const theirs = await FirnDoc.join(writer, await notes.share('write'), 'notes');
@@ -362,7 +363,7 @@ test('with cluster.secret a non-member reads blobs unless access.peers is member
   }
 });
 
-test('without a cluster a neighbour finds files, reads blobs and writes shared documents',
+test('without a cluster a neighbour finds files, reads blobs and writes shared documents', { skip: lacking('sqlite3') },
   async (t) => {
     const [node, neighbour] = await Promise.all([start(t), start(t)]);
     const { hash } = await node.api('POST', '/blobs?name=plans.txt', { body: 'for anyone' });
@@ -374,7 +375,7 @@ test('without a cluster a neighbour finds files, reads blobs and writes shared d
     await arrives(metadata(node), 'greeting', 'hello');
   });
 
-test('a removed node keeps its blobs and documents', async (t) => {
+test('a removed node keeps its blobs and documents', { skip: lacking('sqlite3') }, async (t) => {
   const [a, b] = await startMembers(t, 2);
   const { hash } = await a.addBytes(Buffer.from('plans'));
   await b.fetch({ hash, peers: [a.id] });

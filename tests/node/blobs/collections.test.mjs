@@ -14,6 +14,7 @@ import { startWithSecret } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { cpuSeconds } from '../lib/proc.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -202,7 +203,7 @@ test('deleting a collection deletes its files', async () => {
     `${API}/collections/${made.hash}`);
 });
 
-test('a zip file omits names that escape the folder on Windows', async () => {
+test('a zip file omits names that escape the folder on Windows', { skip: lacking('unzip') }, async () => {
   const { hash } = await collect(['..\\x', 'a\\..\\..\\x', 'c:x', 'a\\b', 'ok']
     .map((path) => ({ path, hash: one })));
   const { body } = await node.call('GET',
@@ -269,7 +270,7 @@ test('a missing file is fetched from peers', async () => {
     (await here.call('GET', path)).body.bytes === bytes.length);
 });
 
-test('a collection can be downloaded as tar and as zip', async () => {
+test('a collection can be downloaded as tar and as zip', { skip: lacking('unzip') }, async () => {
   const big = randomBytes(3_000_001);
   const { hash: large } = await node.addBytes(big);
   const { hash: empty } = await node.addBytes(Buffer.alloc(0));

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { BULK_MS } from '../lib/iroh.mjs';
 import { removeDir, tempDir } from '../lib/scope.mjs';
 import { untilStored } from '../lib/stored.mjs';
@@ -107,7 +108,7 @@ function files(firnd) {
   return readdirSync(firnd.dir, { recursive: true }).sort();
 }
 
-test(`a receiver is killed ${TIMES} times`, { timeout: 300_000 }, async (t) => {
+test(`a receiver is killed ${TIMES} times`, { timeout: 300_000, skip: lacking('sqlite3') }, async (t) => {
   const provider = await Firnd.start(t, { args: LIMITED });
   const { hash } = await provider.addFile(file);
   const ticket = await provider.ticket(hash);

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 
 import { code, succeed } from '../lib/cli.mjs';
 import { pattern } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileOf, flipBit, hasFile, sql, stateOf } from '../lib/stored.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
@@ -27,7 +28,7 @@ async function startPair(t, options, bytes = content) {
   return { node, other, hash };
 }
 
-test('the scrub finds damage, and the node fetches only the damaged part', async (t) => {
+test('the scrub finds damage, and the node fetches only the damaged part', { skip: lacking('sqlite3') }, async (t) => {
   const { node, other, hash } = await startPair(t, SCRUB);
   await other.connect(node.peer);
   flipBit(fileOf(node, hash), 100_000);
@@ -44,7 +45,7 @@ test('the scrub finds damage, and the node fetches only the damaged part', async
   assert.equal(classes.filter((name) => name === 'idle').length, 1);
 });
 
-test('the scrub finds a file that is removed or cut short', async (t) => {
+test('the scrub finds a file that is removed or cut short', { skip: lacking('sqlite3') }, async (t) => {
   const { node, other, hash } = await startPair(t, SCRUB);
   const bytes = pattern(100_000);
   const removed = { bytes, hash: (await node.addBytes(bytes)).hash };
@@ -56,7 +57,7 @@ test('the scrub finds a file that is removed or cut short', async (t) => {
   await until('the removed file is back', () => hasFile(node, removed));
 });
 
-test('the scrub finds damage in a blob that is stored in the database', async (t) => {
+test('the scrub finds damage in a blob that is stored in the database', { skip: lacking('sqlite3') }, async (t) => {
   const { node, other } = await startPair(t, SCRUB, Buffer.from('small and sound'));
   const count = async (text) =>
     (await sql(node, 'SELECT 1 FROM content WHERE bytes = CAST(? AS BLOB)', text)).length;
@@ -67,7 +68,7 @@ test('the scrub finds damage in a blob that is stored in the database', async (t
   assert.equal(await count('small and wrong'), 0);
 });
 
-test('a damaged hash tree is rebuilt from the content', async (t) => {
+test('a damaged hash tree is rebuilt from the content', { skip: lacking('sqlite3') }, async (t) => {
   const node = await Firnd.start(t, SCRUB);
   const { hash } = await node.addBytes(content);
   const path = fileOf(node, hash, '.tree');
@@ -77,7 +78,7 @@ test('a damaged hash tree is rebuilt from the content', async (t) => {
   await isRepaired(node, hash);
 });
 
-test('damage that a reader finds is repaired, even after a restart', async (t) => {
+test('damage that a reader finds is repaired, even after a restart', { skip: lacking('sqlite3') }, async (t) => {
   const { node, other, hash } = await startPair(t);
   await node.stop();
   flipBit(fileOf(node, hash), 100_000);
@@ -93,7 +94,7 @@ test('damage that a reader finds is repaired, even after a restart', async (t) =
   await isRepaired(node, hash);
 });
 
-test('the scrub resumes where it was, and catches up after a long stop', async (t) => {
+test('the scrub resumes where it was, and catches up after a long stop', { skip: lacking('sqlite3') }, async (t) => {
   const node = await Firnd.start(t, { args: ['--store.scrub_interval=10s'] });
   const hashes = [];
   for (let i = 0; i < 8; i++) hashes.push((await node.addBytes(pattern(20_000 + i))).hash);

@@ -9,13 +9,15 @@ import { describe, test } from 'node:test';
 import { succeed } from '../lib/cli.mjs';
 import { formCluster, startNode } from '../lib/cluster.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileOf, hasFile, sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const testOnDisk = (name, run, options) => test(name, async (t) => {
-  const disk = await FailingDisk.create(t, options);
-  return disk ? run(t, disk) : t.skip('needs root, FUSE and loop devices');
-});
+const testOnDisk = (name, run, { type = 'ext4', needs = [] } = {}) =>
+  test(name, { skip: lacking(`mkfs.${type}`, ...needs) }, async (t) => {
+    const disk = await FailingDisk.create(t, { type });
+    return disk ? run(t, disk) : t.skip('needs root, FUSE and loop devices');
+  });
 
 const startOn = (t, disk, ...args) =>
   startNode(t, { name: 'host', dir: join(disk.dir, 'data'), args: ['--store.min_free=1MiB', ...args] });
@@ -47,7 +49,7 @@ describe('the page cache is not the disk', { concurrency: 2 }, () => {
       await disk.cutPower(host);
       assert.ok(hasFile(host, image));
       assert.deepEqual(treeOf(host, image), treeOf(source, image));
-    });
+    }, { needs: ['sqlite3'] });
   }
 
   testOnDisk('an upload writes the content of a failed flush again', async (t, disk) => {

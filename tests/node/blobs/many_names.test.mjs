@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 
 import { formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
@@ -66,7 +67,7 @@ test('names do not displace other holds, and a full list says that it may be inc
   assert.match((await atlas.succeed(['rm', '--force', oldest])).err, /Only the newest 64 names/);
 });
 
-test('a database of an older release gets the index of the newest names', async () => {
+test('a database of an older release gets the index of the newest names', { skip: lacking('sqlite3') }, async () => {
   await atlas.stop();
   await sql(atlas, 'DROP INDEX names_by_age');
   await atlas.restart({ samePort: true });

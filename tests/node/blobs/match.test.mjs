@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -143,7 +144,7 @@ test('the reads of a VM are matched', async (t) => {
   assert.ok(await received(node) - before < 0.15 * v1.length, `${await received(node) - before}`);
 });
 
-test('a replica that arrives by policy is matched', async (t) => {
+test('a replica that arrives by policy is matched', { skip: lacking('sqlite3') }, async (t) => {
   const { source, node, hash } = await prepareImage(t);
   await source.api('PUT', '/images/x/2/placement', { json: { replicas: 'all' } });
   await until('the node has a replica', () => hasReplica(node, { ref: 'x:2', hash, bytes: v2 }));

@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 
 import { startNode } from '../lib/cluster.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -48,7 +49,7 @@ async function assertPacked(node, files) {
   assert.deepEqual(files.filter(({ hash }) => existsSync(fileOf(node, hash))), []);
 }
 
-test('packed blobs serve peers, stock iroh, ranges, documents and as a base', async (t) => {
+test('packed blobs serve peers, stock iroh, ranges, documents and as a base', { skip: lacking('sqlite3') }, async (t) => {
   const [sender, node, iroh] =
     await Promise.all([Firnd.start(t), Firnd.start(t), Iroh035.start(t)]);
   const { root, ticket, files } = await sendFolder(t, sender);
@@ -81,7 +82,7 @@ test('packed blobs serve peers, stock iroh, ranges, documents and as a base', as
 });
 
 test('0.2.0 gets and gives packed blobs, but neither opens nor backs up their directory',
-  { skip: old.skip }, async (t) => {
+  { skip: old.skip || lacking('sqlite3') }, async (t) => {
     const [sender, released, node] = await Promise.all(
       [Firnd.start(t), Firnd.start(t, { program: old.firnd }), Firnd.start(t)]);
     const { root, ticket, files } = await sendFolder(t, sender);
@@ -100,7 +101,7 @@ test('0.2.0 gets and gives packed blobs, but neither opens nor backs up their di
     await assertFiles(await Firnd.start(t, { dir: backup }), files);
   });
 
-test('the scrub finds damage in a pack, and the node fetches only that blob', async (t) => {
+test('the scrub finds damage in a pack, and the node fetches only that blob', { skip: lacking('sqlite3') }, async (t) => {
   const [node, other] = await Promise.all(
     [Firnd.start(t, { args: ['--store.scrub_interval=500ms'] }), Firnd.start(t)]);
   const { ticket, files } = await sendFolder(t, node, [30_000, 30_000, 30_000]);
@@ -118,7 +119,7 @@ test('the scrub finds damage in a pack, and the node fetches only that blob', as
   await assertFiles(node, files);
 });
 
-test('after pruning, a backup links the rewritten pack, which survives the database',
+test('after pruning, a backup links the rewritten pack, which survives the database', { skip: lacking('sqlite3') },
   async (t) => {
     const node = await startNode(t);
     const { files } = await sendFolder(t, node, Array(8).fill(30_000));
@@ -160,7 +161,7 @@ test('a copied backup keeps holes, and sparse blobs survive the database', async
   await assertFiles(await startNode(t, { dir }), files);
 });
 
-test('kill -9 during the fetch of a folder keeps the stored batches, and the fetch resumes',
+test('kill -9 during the fetch of a folder keeps the stored batches, and the fetch resumes', { skip: lacking('sqlite3') },
   async (t) => {
     const [sender, node] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
     const { ticket, files } = await sendFolder(t, sender, Array(100).fill(30_000));

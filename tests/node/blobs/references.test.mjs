@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { lacking } from '../lib/installed.mjs';
 import { History } from '../lib/references/history.mjs';
 
 const STEPS = 60;
@@ -16,6 +17,7 @@ const seeds = (process.env.SEEDS ?? '1-4').split(',').flatMap((range) => {
 
 test('a deletion removes what it names, and nothing else', { concurrency: 4 }, async (t) => {
   const counts = {};
-  await Promise.all(seeds.map((seed) => t.test(`seed ${seed}`, (scope) => new History(scope, seed, counts).run(STEPS))));
+  await Promise.all(seeds.map((seed) => t.test(`seed ${seed}`,
+    { skip: lacking('sqlite3') }, (scope) => new History(scope, seed, counts).run(STEPS))));
   t.diagnostic(Object.keys(counts).sort().map((event) => `${event}: ${counts[event]}`).join(', '));
 });

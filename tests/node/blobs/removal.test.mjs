@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { formCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql, untilDeleted } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -62,7 +63,7 @@ test('removing one reference', async (t) => {
     assert.deepEqual([await read('app.conf'), await read('app.conf.bak')], ['new', 'old']);
   });
 
-  await t.test('force is advised only against tags, and spares a value', async () => {
+  await t.test('force is advised only against tags, and spares a value', { skip: lacking('sqlite3') }, async () => {
     const hash = await add('motd', 'hello');
     await node.succeed(['tag', 'mine', hash]);
     assert.match(await refusalOf('motd'), /a tag, mine\. `firn rm --force` removes the file together with its tags\./);
@@ -82,7 +83,7 @@ test('removing one reference', async (t) => {
     assert.match(await refusalOf(hash, '--name', 'report'), /a folder that contains it .* for project\. `firn ls --why/);
   });
 
-  await t.test('a name does not take a replica or a base with it', async () => {
+  await t.test('a name does not take a replica or a base with it', { skip: lacking('sqlite3') }, async () => {
     const [image, base] = [await node.addImage('listed:1'), await addBase('removed', { isMoved: false })];
     await add('listed.raw', image.bytes);
     await add('base.raw', base.bytes);
@@ -97,7 +98,7 @@ test('removing one reference', async (t) => {
     assert.equal(await kindsOf(base.hash), 'overlay,base');
   });
 
-  await t.test('the base of a moved overlay outlasts an identical file and folder', async () => {
+  await t.test('the base of a moved overlay outlasts an identical file and folder', { skip: lacking('sqlite3') }, async () => {
     const { hash, bytes } = await addBase('moved', { isMoved: true });
     const other = await node.api('PUT', '/blobs?keep=cache', { body: 'only in the folder' });
     await addFolder('add', 'disks', bytes, 'only in the folder');

@@ -11,6 +11,7 @@ import { test } from 'node:test';
 
 import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { peakBytes, residentBytes, resetPeak } from '../lib/proc.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
@@ -53,7 +54,7 @@ async function assertRanges(firnd, hash, path, size) {
 }
 
 for (const size of SIZES) {
-  test(`a blob of ${size} bytes`, async (t) => {
+  test(`a blob of ${size} bytes`, { skip: lacking('b3sum') }, async (t) => {
     const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
     const path = writeRandom(join(tempDir(t), 'content'), size);
 
@@ -70,7 +71,7 @@ for (const size of SIZES) {
   });
 }
 
-test(`a blob of ${BIG} bytes, in little memory`, { timeout: LONG_MS },
+test(`a blob of ${BIG} bytes, in little memory`, { timeout: LONG_MS, skip: lacking('b3sum') },
   async (t) => {
     // The peak includes the mapped pages of each connection, and a larger host opens several.
     // status/daemon checks the allocated memory of such a host.

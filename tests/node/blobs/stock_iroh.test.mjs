@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertSameFile, recorded, writeRandom } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Internet } from '../lib/internet.mjs';
 import { Iroh035, Iroh1, IrohFiles } from '../lib/iroh.mjs';
 import { IrohRelay } from '../lib/iroh_relay.mjs';
@@ -57,7 +58,7 @@ test('iroh 1.x endpoints exchange a recorded request and answer', async (t) => {
 });
 
 test('iroh 1.x endpoints without UDP exchange a file through the relay of the tests',
-  { skip: netnsMissing({ nft: true }) }, async (t) => {
+  { skip: netnsMissing({ nft: true }) || lacking('openssl', 'b3sum') }, async (t) => {
     const internet = await Internet.create(t);
     const relay = await IrohRelay.start(t, internet.servers);
     const start = async (name, options) =>

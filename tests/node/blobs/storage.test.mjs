@@ -8,6 +8,7 @@ import { before, test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileScope, scoped } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { untilDeleted, untilStored } from '../lib/stored.mjs';
@@ -45,7 +46,7 @@ async function gone(hashes, at = node) {
   for (const hash of hashes) assert.ok(!await isHeld(at, hash));
 }
 
-test('files that a transfer keeps as a collection are deleted with it', async () => {
+test('files that a transfer keeps as a collection are deleted with it', { skip: lacking('sqlite3') }, async () => {
   for (const keep of ['collection', 'cache']) {
     await fetchAll({ keep });
     assert.deepEqual(await listed(node), [all]);
@@ -57,7 +58,7 @@ test('files that a transfer keeps as a collection are deleted with it', async ()
   }
 });
 
-test('a collection that was just deleted can be fetched again completely', async () => {
+test('a collection that was just deleted can be fetched again completely', { skip: lacking('sqlite3') }, async () => {
   for (let i = 0; i < 10; i++) {
     await fetchAll({ keep: 'collection' });
     for (const hash of files) await node.getBytes(hash);
@@ -77,7 +78,7 @@ test('without `keep` every file is a blob of its own', async () => {
   for (const hash of files) await node.remove(hash);
 });
 
-test('the `keep` of a transfer survives a restart', async () => {
+test('the `keep` of a transfer survives a restart', { skip: lacking('sqlite3') }, async () => {
   await source.stop();
   const { id } = await node.startTransfer(
     { hash: all, format: 'hash_seq', keep: 'cache', peers: [source.peer] });
@@ -239,7 +240,7 @@ test('an upload may take nearly all that is reported as free', (t) =>
     assert.equal((await small.addBytes(fresh(size))).size, size);
   }));
 
-test('prune deletes cached files, and with `untagged` also blobs without a tag', async () => {
+test('prune deletes cached files, and with `untagged` also blobs without a tag', { skip: lacking('sqlite3') }, async () => {
   const own = await Firnd.start(scope);
   const prune = (json) => own.api('POST', '/storage/prune', { json });
   await own.connect(source.peer);

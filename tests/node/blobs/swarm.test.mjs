@@ -9,6 +9,7 @@ import { before, test } from 'node:test';
 
 import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { storedEntries } from '../lib/stored.mjs';
@@ -100,7 +101,7 @@ test('the others finish when a node hangs in the middle of the download', async 
   }
 });
 
-test('with nine nodes, progress is queried instead of written to the catalogue', async (t) => {
+test('with nine nodes, progress is queried instead of written to the catalogue', { skip: lacking('sqlite3') }, async (t) => {
   for (const node of await startNodes(t, 'gh', OPTIONS)) await admit(origin, node);
   const [slow, watcher] = fleet;
   const keysOf = async (node, prefix) =>

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { gzipSync, inflateRawSync } from 'node:zlib';
 
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const DEFLATED = 8;
@@ -44,7 +45,7 @@ function readStream(zip) {
   return entries;
 }
 
-test('a streaming reader gets every entry of a zip file', async (t) => {
+test('a streaming reader gets every entry of a zip file', { skip: lacking('unzip') }, async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
   const files = Object.fromEntries([0, 1, 65_534, 65_535, 65_536, 131_070, 400_000]
@@ -62,7 +63,7 @@ test('a streaming reader gets every entry of a zip file', async (t) => {
   execFileSync('unzip', ['-tq', 'd.zip'], { cwd });
 });
 
-test('unzip restores the modes and times of folders that contain files', async (t) => {
+test('unzip restores the modes and times of folders that contain files', { skip: lacking('unzip') }, async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
   mkdirSync(join(cwd, 'd/private'), { recursive: true, mode: 0o700 });

@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -121,7 +122,7 @@ const fetchers = {
   },
 };
 
-test('files and folders cross the clients', { skip: missing }, async (t) => {
+test('files and folders cross the clients', { skip: missing || lacking('unzip') }, async (t) => {
   const context = await (await openBrowser(t)).newContext(
     { permissions: ['clipboard-read', 'clipboard-write'] });
   // Each node is alone in its cluster, so a name can come only with the ticket.
@@ -218,7 +219,7 @@ test('a collection remains a collection on another member', { skip: missing }, a
     { extraHTTPHeaders: { authorization: `Bearer ${token}` } });
   const page = await openPage(context, attic.url('/#/files'));
 
-  await t.test('when its hash is pasted', async (tt) => {
+  await t.test('when its hash is pasted', { skip: lacking('unzip') }, async (tt) => {
     const item = makeItem(tt, 'report.pdf', false);
     const dir = tempDir(tt);
     const { hash } = JSON.parse(await cellar.output(['send', '--json', item.name], { cwd: item.dir }));

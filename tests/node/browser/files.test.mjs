@@ -8,6 +8,7 @@ import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser
 import { untilNodes } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -50,7 +51,8 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.keyboard.press('Escape');
   });
 
-  await t.test('selected files download as one archive, and unusual names are not interpreted', async () => {
+  await t.test('selected files download as one archive, and unusual names are not interpreted',
+    { skip: lacking('unzip') }, async () => {
     await row(odd).getByRole('checkbox').check();
     const [download] = await Promise.all([
       page.waitForEvent('download'), press('Download as an archive')]);

@@ -2,13 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { goTo, missing, openBrowser } from '../lib/browser.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { HOST, PASSWORD, noHost, openNode, setPassword } from '../lib/login.mjs';
 import { makeCertificate, startProxy } from '../lib/nginx_proxy.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -242,7 +243,7 @@ async function checkOtherSites(t, context, page, base) {
   assert.deepEqual(state, { blobs: 0, p2p: 'running' });
 }
 
-test('pages of other sites can neither read nor write', { skip }, async (t) => {
+test('pages of other sites can neither read nor write', { skip: skip || lacking('openssl') }, async (t) => {
   await openNode(t);
   const context = await openContext(t);
   const page = await openForm(context);
@@ -252,7 +253,7 @@ test('pages of other sites can neither read nor write', { skip }, async (t) => {
 });
 
 test('other sites have no access behind a local nginx either',
-  { skip: skip || (existsSync('/usr/sbin/nginx') ? false : 'no nginx here') }, async (t) => {
+  { skip: skip || lacking('/usr/sbin/nginx', 'openssl') }, async (t) => {
     const node = await Firnd.start(t, { args: [`--http.allowed_hosts=${HOST}`] });
     await setPassword(node);
     const proxy = await startProxy(t, node);

@@ -11,6 +11,7 @@ import {
 import { code, lines } from '../lib/cli.mjs';
 import { admit, formCluster, keysOf, startNode, untilVoters } from '../lib/cluster.mjs';
 import { noise, pattern } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { untilLocal } from '../lib/kv.mjs';
 import { LISTEN, noHost, setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -218,7 +219,8 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   });
 });
 
-test('doctor, the page, the gauge and the route report the same findings', { skip: missing || noHost }, async (t) => {
+test('doctor, the page, the gauge and the route report the same findings',
+  { skip: missing || noHost || lacking('openssl') }, async (t) => {
   const dir = tempDir(t);
   const pem = join(dir, 'node.pem');
   execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
@@ -267,11 +269,11 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
   // The free space changes between two reads, because the node is still handling the damage and the drain.
   const withoutSpace = (it) => ({ ...it, text: it.text.replace(/^[\d.]+ \w+ (?=of store\.quota)/, '') });
   let findings;
-  const lacking = () => staged.filter((name) => !findings.some((it) => it.code === name));
+  const unreported = () => staged.filter((name) => !findings.some((it) => it.code === name));
   await until('the route reports each problem', async () => {
     findings = (await read(atlas)).filter(isStaged).map(withoutSpace);
-    return !lacking().length;
-  }).finally(() => assert.deepEqual(lacking(), []));
+    return !unreported().length;
+  }).finally(() => assert.deepEqual(unreported(), []));
 
   await t.test('doctor prints each with its remedy, also through another node', async () => {
     const forwarded = await birch.cli(['--node', 'atlas', 'doctor', '--json'], { env: { FIRN_DATA_DIR: birch.dir } });

@@ -2,7 +2,7 @@
 // treats differently must belong to a named class, and the latest release must agree. LISTS and SEED select other rules.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { code, program } from '../lib/cli.mjs';
 import { random, writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
@@ -179,7 +180,7 @@ async function runFirn(node, client, c, option, list, ticket) {
 }
 
 test(`the latest release agrees, and each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
-  { skip: released.skip || (!existsSync('/usr/bin/rsync') && 'no rsync here') }, async (t) => {
+  { skip: released.skip || lacking('rsync') }, async (t) => {
     const node = await Firnd.start(t);
     const [folders, empty, work] = [makeFolders(t), tempDir(t), writeFiles(tempDir(t), { 'site/new': '' })];
     const ticket = await node.output(['send', '-q', 'site'], { cwd: work });

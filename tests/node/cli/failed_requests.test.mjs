@@ -105,7 +105,7 @@ async function runJob(job) {
 describe('a command has its usual effect, or exits with an error that is true', { concurrency: 3 }, () => {
   assert.ok(selectedJobs.length > 0, `no job matches ${selection}`);
   for (const job of JOBS.filter((it) => selectedJobs.includes(it) || (isSample && it.name in REGRESSIONS))) {
-    test(job.name, async (t) => {
+    test(job.name, { skip: job.skip }, async (t) => {
       const { cases, failures } = await runJob(job);
       t.diagnostic(`${cases} cases, ${failures.length} failed`);
       assert.ok(failures.length === 0, `\n${failures.join('\n')}`);

@@ -15,6 +15,7 @@ import { code, program } from '../lib/cli.mjs';
 import { recordRun } from '../lib/cli_runs.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { scoped, tempDir } from '../lib/scope.mjs';
@@ -231,7 +232,8 @@ test('a failing entry does not prevent the others from being written', async (t)
     execFileSync('diff', ['-r', from, to]);
   });
 
-  await t.test('a link, a colon and names that differ in case, on exFAT', (tt) => scoped(async (scope) => {
+  await t.test('a link, a colon and names that differ in case, on exFAT',
+    { skip: lacking('mkfs.exfat') }, (tt) => scoped(async (scope) => {
     const image = join(writeFiles(tempDir(scope), { image: '' }), 'image');
     truncateSync(image, 16 * MiB);
     const stick = mount(scope, (dir) => succeeds('mkfs.exfat', image) &&

@@ -1,7 +1,7 @@
 // docs/reference/cli.md and the committed completion scripts are what firn prints.
 // UPDATE=1 writes them again.
 import assert from 'node:assert/strict';
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 import { code, firn, program, succeed } from '../lib/cli.mjs';
 import { FakeDoc, docId, docsRoutes } from '../lib/fake_docs.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { commandNames } from '../lib/options.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -145,9 +146,7 @@ async function offeredByFish(line, url) {
   return stdout.split('\n').filter(Boolean).map((l) => l.split('\t')[0]);
 }
 
-const hasFish = spawnSync('fish', ['--version']).status === 0;
-
-test('fish completes the same', { skip: !hasFish && 'no fish here' }, async (t) => {
+test('fish completes the same', { skip: lacking('fish') }, async (t) => {
   const fake = await fakeNode(t, {
     other: docsRoutes([new FakeDoc('notes', docId(1)).put('a/1', 'v').put('b', 'v')]),
   });

@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { code, fails } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
@@ -90,7 +91,7 @@ test('get writes files during the transfer, and resumes with one transfer', asyn
   assertSame(from, to);
 });
 
-test('an error in a batch names the file', async (t) => {
+test('an error in a batch names the file', { skip: lacking('sqlite3') }, async (t) => {
   // Without p2p, the node does not wait for a peer to repair the damaged file.
   const node = await Firnd.start(t, { args: ['--blobs.max_size=20000', '--p2p.enabled=false'] });
   const url = node.url('');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
-import { chmodSync, existsSync, linkSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, renameSync,
+import { chmodSync, linkSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, renameSync,
   rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { cacheEnv, code, program } from '../lib/cli.mjs';
 import { startCluster } from '../lib/cluster.mjs';
 import { random, writeFiles } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileScope, scoped, tempDir } from '../lib/scope.mjs';
 
 const MiB = 1 << 20;
@@ -206,7 +207,7 @@ function assertSafe(before, interrupted, after) {
 const seed = Number(process.env.SEED ?? 1);
 
 test(`after each of 200 changes, the mirror equals that of rsync (SEED=${seed})`,
-  { skip: !existsSync('/usr/bin/rsync') && 'no rsync here' }, async (t) => {
+  { skip: lacking('rsync') }, async (t) => {
     const [source, ours, theirs] = [0, 1, 2].map(() => join(tempDir(t), 'site'));
     for (const root of [source, ours, theirs]) mkdirSync(root);
     const editor = new Editor(seed);

@@ -12,6 +12,7 @@ import { test } from 'node:test';
 import { code, Client, program } from '../lib/cli.mjs';
 import { admit, formCluster, startNode, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf } from '../lib/stored.mjs';
@@ -39,7 +40,7 @@ function makeCertificate(dir, name, address) {
   return crt;
 }
 
-test('one address for the cluster', { skip: netnsMissing() }, async (t) => {
+test('one address for the cluster', { skip: netnsMissing() || lacking('openssl', '/usr/sbin/haproxy') }, async (t) => {
   const dir = tempDir(t);
   const [runner, ...spaces] = await Netns.lan(t, 5);
   const [target, ...members] = await Promise.all(['elm', 'atlas', 'birch', 'cedar'].map((name, i) => startHost(t, spaces[i], name)));

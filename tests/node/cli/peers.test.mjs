@@ -1,12 +1,13 @@
 // firn's commands about other nodes, with prepared answers. The tests mesh,
 // discovery and api_peers use real nodes.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 
 import { code, fails, firn, lines, succeed } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { until } from '../lib/wait.mjs';
 
 const attic = 'ae58ff88'.repeat(8);
@@ -376,8 +377,7 @@ test('topology --dot: Graphviz, whatever a node calls itself', async (t) => {
   assert.equal(got.links.length, 2);
   assert.match(got.links[0], /label = "0\.42 ms"/);
   assert.doesNotMatch(got.links[1], /label/);
-  const skip = spawnSync('dot', ['-V']).status !== 0 && 'Graphviz is not installed';
-  await t.test('Graphviz reads the graph', { skip }, () => {
+  await t.test('Graphviz reads the graph', { skip: lacking('dot') }, () => {
     const dot = execFileSync('dot', ['-Tplain'], { input: out }).toString();
     assert.equal(dot.match(/^node /gm).length, names.length);
   });

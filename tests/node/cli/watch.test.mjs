@@ -8,6 +8,7 @@ import { describe, test } from 'node:test';
 
 import { code, lines, start } from '../lib/cli.mjs';
 import { startCluster, startNode } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { runNginx } from '../lib/nginx.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { freePort } from '../lib/server.mjs';
@@ -52,7 +53,7 @@ const setKey = (node, key) => until(`${key} is written`, async () => (await node
 const RETRYING = /cannot be reached; retrying/;
 
 describe('commands that watch', { concurrency: true }, () => {
-  test('continue after a restart, directly and behind nginx', async (t) => {
+  test('continue after a restart, directly and behind nginx', { skip: lacking('/usr/sbin/nginx') }, async (t) => {
     const [node] = await startCluster(t, 1);
     const proxy = await startProxy(t, node);
     await node.succeed(['docs', 'new', 'notes']);
@@ -122,7 +123,7 @@ describe('commands that watch', { concurrency: true }, () => {
     assert.deepEqual(revisions, [...new Set(revisions)]);
   });
 
-  test('end when the node stays down', async (t) => {
+  test('end when the node stays down', { skip: lacking('/usr/sbin/nginx') }, async (t) => {
     const [node] = await startCluster(t, 1);
     const proxy = await startProxy(t, node);
     const all = [];

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 
 import { admit, formCluster, startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { timed } from '../lib/speed.mjs';
@@ -45,7 +46,7 @@ const fetchFrom = async (node, source, hash) => {
 };
 
 test('three commands form a cluster of three nodes, and a non-member sees nothing',
-  { skip: netnsMissing() }, async (t) => {
+  { skip: netnsMissing() || lacking('sqlite3') }, async (t) => {
     const hosts = await Netns.lan(t, 4);
     const nodes = [];
     for (const ns of hosts) {
@@ -113,7 +114,7 @@ test('a single-use invitation admits only the first node, which may present it a
     /not a complete invitation/);
 });
 
-test('every member refuses a removed node, even under a new key', async (t) => {
+test('every member refuses a removed node, even under a new key', { skip: lacking('sqlite3') }, async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
   const code = await formCluster([a, b, c]);
   await until('all are together', () => areTogether([a, b, c]));

@@ -6,6 +6,7 @@ import { describe, test } from 'node:test';
 import { admit, keysOf, startCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers, report } from '../lib/configs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { leaderOf, untilLocal } from '../lib/kv.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasReplica, sql } from '../lib/stored.mjs';
@@ -65,7 +66,7 @@ describe('consumers', { concurrency: true }, () => {
     assert.equal(await isConsumer(worker), true);
   });
 
-  test('a consumer cannot take the name of another node, and leaves nothing behind', async (t) => {
+  test('a consumer cannot take the name of another node, and leaves nothing behind', { skip: lacking('sqlite3') }, async (t) => {
     const [a, first] = await startNodes(t, ['atlas', 'worker'], NODE);
     await a.quiet('cluster', 'new');
     await admit(a, first, '--consumer', '--ephemeral');
@@ -170,7 +171,7 @@ describe('consumers', { concurrency: true }, () => {
     assert.equal(await untilLocal(old, 'k'), 'before');
   });
 
-  test('a node that was demoted while it was offline can discard its own changes', async (t) => {
+  test('a node that was demoted while it was offline can discard its own changes', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b, node] = await startCluster(t, 3);
     await until('three members vote', async () => (await keysOf(node)).voters.length === 3);
     await node.stop();

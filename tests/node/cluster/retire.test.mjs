@@ -10,6 +10,7 @@ import { describe, test } from 'node:test';
 
 import { code, firn } from '../lib/cli.mjs';
 import { admit, clusterOf, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, hasReplica, stateOf } from '../lib/stored.mjs';
@@ -144,7 +145,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal(await b.output(['get', 'db', '-o', '-']), 'db a');
   });
 
-  test('a base that two members keep is lost with neither', async (t) => {
+  test('a base that two members keep is lost with neither', { skip: lacking('sqlite3') }, async (t) => {
     const members = await startCluster(t, { a: [], b: [] });
     const [a, b] = members;
     const [consumer] = await startNodes(t, ['c'], { discovery: ['exchange'] });
@@ -293,7 +294,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.ok(free > 900_000 && free <= 1 << 20, `${free} bytes are free`);
   });
 
-  test('each hold comes with the command that releases it', async (t) => {
+  test('each hold comes with the command that releases it', { skip: lacking('sqlite3') }, async (t) => {
     const dir = tempDir(t);
     const [a, b] = await startCluster(t, { a: [], b: [] });
     const image = await a.addImage('web:1');

@@ -11,6 +11,7 @@ import { addMember, admit, keysOf, startCluster, startNode } from '../lib/cluste
 import { configHelpers, readAt } from '../lib/configs.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { runNginx } from '../lib/nginx.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -171,7 +172,8 @@ describe('stages', { concurrency: 3 }, () => {
     assert.equal((await waiting).confirmed, true);
   });
 
-  test('nginx on eight hosts: a signed revision that serves errors reaches one, although the leader dies', async (t) => {
+  test('nginx on eight hosts: a signed revision that serves errors reaches one, although the leader dies',
+    { skip: lacking('/usr/sbin/nginx') }, async (t) => {
     const ci = newPublisher(t);
     const members = await startCluster(t, 3);
     const leaderId = (await keysOf(members[0])).leader;

@@ -9,6 +9,7 @@ import { pattern } from '../lib/content.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { isBenchmark, record } from '../lib/speed.mjs';
@@ -53,7 +54,7 @@ function quantile(list, q) {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))];
 }
 
-test('what is put on one node is read on the others a moment later',
+test('what is put on one node is read on the others a moment later', { skip: lacking('sqlite3') },
   async (t) => {
     const [, ...others] = await shared(deployed, 'live');
     const from = new FirnDoc(site.admin, 'live');
@@ -71,7 +72,7 @@ test('what is put on one node is read on the others a moment later',
     record('put until read on two nodes, median, ms', median);
   });
 
-test('values of any size arrive, byte for byte', async () => {
+test('values of any size arrive, byte for byte', { skip: lacking('sqlite3') }, async () => {
   const [, ...others] = await shared(deployed, 'sizes');
   const from = new FirnDoc(site.admin, 'sizes');
   await assert.rejects(from.put('0', ''), { status: 400 });
@@ -83,7 +84,7 @@ test('values of any size arrive, byte for byte', async () => {
   }
 });
 
-test('a node that was away during 10,000 puts has them soon after',
+test('a node that was away during 10,000 puts has them soon after', { skip: lacking('sqlite3') },
   async (t) => {
     const docs = await shared([a, b, c], 'away');
     await c.stop();
@@ -104,7 +105,7 @@ test('a node that was away during 10,000 puts has them soon after',
     for (const i of [0, 4_999, 9_999]) await arrives(docs[2], `${i}.`, value(i));
   });
 
-test('only what the policy wants is brought, and the rest when asked for',
+test('only what the policy wants is brought, and the rest when asked for', { skip: lacking('sqlite3') },
   async () => {
     const [from, , to] = await shared(deployed, 'policy');
     await to.node.api('PUT', '/docs/policy/policy',
@@ -124,7 +125,7 @@ test('only what the policy wants is brought, and the rest when asked for',
     await arrives(to, 'large/2', 'not wanted either');
   });
 
-test('every node of a cluster reads the state of every other', async () => {
+test('every node of a cluster reads the state of every other', { skip: lacking('sqlite3') }, async () => {
   for (const node of [a, b, c]) {
     const doc = new FirnDoc(node, 'node-state');
     await until('all three states are stored', async () => {
@@ -143,7 +144,7 @@ test('every node of a cluster reads the state of every other', async () => {
   }
 });
 
-test('a node of another cluster sees nothing of this one', async (t) => {
+test('a node of another cluster sees nothing of this one', { skip: lacking('sqlite3') }, async (t) => {
   const stranger = await Firnd.start(t);
   await stranger.connect(a.peer);
   const ours = new FirnDoc(a, 'metadata');
@@ -167,7 +168,7 @@ test('a node of another cluster sees nothing of this one', async (t) => {
 });
 
 test('without a secret neighbours share, and the internet does not take part',
-  { skip: netnsMissing() }, async (t) => {
+  { skip: netnsMissing() || lacking('sqlite3') }, async (t) => {
     const [ours, near, far] = await Netns.lan(t, 3);
     await ours.addAddress('eth0', '198.51.100.1/24');
     await far.addAddress('eth0', '198.51.100.3/24');
@@ -200,7 +201,7 @@ const CUT = 'add table inet cut; add chain inet cut in ' +
   'add rule inet cut in iifname != lo drop';
 
 test('three nodes write while none reaches another, and are soon the same',
-  { skip: netnsMissing(), timeout: 180_000 }, async (t) => {
+  { skip: netnsMissing() || lacking('sqlite3', 'nft'), timeout: 180_000 }, async (t) => {
     const lan = await Netns.lan(t, 3);
     const nodes = await Promise.all(lan.map((ns) =>
       Firnd.start(t, { ns, args: QUICK })));
@@ -232,7 +233,7 @@ test('three nodes write while none reaches another, and are soon the same',
     for (const doc of docs) await arrives(doc, 'same', value);
   });
 
-test('prune --superseded deletes the values that another node has replaced or deleted', async (t) => {
+test('prune --superseded deletes the values that another node has replaced or deleted', { skip: lacking('sqlite3') }, async (t) => {
   const [first, second, late] = await Promise.all([1, 2, 3].map(() => startNode(t, CLUSTER)));
   await second.connect(first.peer);
   const docs = await shared([first, second], 'notes');

@@ -12,6 +12,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { code } from '../lib/cli.mjs';
 import { admit, clusterOf, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { FirnDoc } from '../lib/docs.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { hasReplica, sql, untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -23,6 +24,7 @@ const MARKED = '{"version":"1","replicas":1}'; // the value of the forbidden ent
 const TOO_LARGE = 'x'.repeat(257);
 const REFUSED = 3; // an exit code of the tool
 
+const skip = lacking('sqlite3');
 const scope = fileScope();
 let a, b; // full members
 let honest; // a consumer
@@ -79,6 +81,7 @@ async function send(entries, { by = 'sync', doc, to, from = hostile, authors = f
 }
 
 before(async () => {
+  if (skip) return;
   [a, b, former, honest, hostile] = await startNodes(scope,
     ['a', 'b', 'former', 'honest', 'hostile'], { discovery: ['exchange'] });
   await formCluster([a]);
@@ -137,7 +140,7 @@ async function assertUnchanged() {
   }
 }
 
-test('an honest consumer reads images and reports its state without a refusal', async () => {
+test('an honest consumer reads images and reports its state without a refusal', { skip }, async () => {
   await until('the consumer serves the disk', async () =>
     (await honest.call('GET', '/api/v1/images/base/1/disk')).status === 200);
   await honest.succeed(['images', 'get', '--keep', 'base:1']);
@@ -148,7 +151,7 @@ test('an honest consumer reads images and reports its state without a refusal', 
   assert.doesNotMatch(honest.log, /\b(WARN|ERROR)\b.*(docs|catalogue|state of this node)/i);
 });
 
-test('no forbidden entry is stored or relayed', async () => {
+test('no forbidden entry is stored or relayed', { skip }, async () => {
   for (const by of ['sync', 'gossip', 'feed']) {
     // A consumer takes no part in gossip, and relays entries only in a sync.
     for (const to of by === 'sync' ? [a, honest] : [a]) {
@@ -169,20 +172,20 @@ test('no forbidden entry is stored or relayed', async () => {
   }
 });
 
-test('only a consumer can open a feed, and only at a full member', async () => {
+test('only a consumer can open a feed, and only at a full member', { skip }, async () => {
   for (const [from, to] of [[former, a], [former, honest], [hostile, honest]])
     await send([['default', 'dns', MARKED]], { by: 'feed', doc: 'cluster-config', from, to, status: REFUSED });
   await assertUnchanged();
 });
 
-test('a full member that relays the forbidden entries of a consumer is refused too', async () => {
+test('a full member that relays the forbidden entries of a consumer is refused too', { skip }, async () => {
   for (const [doc, rows] of Object.entries(forbiddenEntries())) {
     await send(rows.map((row) => ['node', ...row]), { doc, to: a, from: former, authors: hostile });
   }
   await assertUnchanged();
 });
 
-test('a consumer is never a holder, and its response releases no replica', async () => {
+test('a consumer is never a holder, and its response releases no replica', { skip }, async () => {
   await a.succeed(['images', 'copies', 'base:1', 'all']);
   await until('the other full member has a replica', () => hasReplica(b, image));
   assert.equal(await hasReplica(honest, image), false);
@@ -204,10 +207,10 @@ test('a consumer is never a holder, and its response releases no replica', async
   assert.doesNotMatch(out, /hostile|honest/);
 });
 
-test('the refusals are in the audit log', () => until('the audit log names the consumer', async () =>
+test('the refusals are in the audit log', { skip }, () => until('the audit log names the consumer', async () =>
   (await a.api('GET', '/audit')).items.some(({ action }) => action === 'refuseConsumer')));
 
-test('the same entries are accepted from a full member, and stay after its removal', async () => {
+test('the same entries are accepted from a full member, and stay after its removal', { skip }, async () => {
   const values = (rows) => rows.filter(([, value]) => value === MARKED);
   const sent = Object.entries(forbiddenEntries()).map(([doc, rows]) => [doc, values(rows)]);
   for (const [doc, rows] of sent) {
@@ -222,7 +225,7 @@ test('the same entries are accepted from a full member, and stay after its remov
   await late.succeed(['cluster', 'leave']);
 });
 
-test('the lease of a consumer keeps a removed version', async () => {
+test('the lease of a consumer keeps a removed version', { skip }, async () => {
   const used = await a.addImage('used:1');
   await until('the consumer serves the disk', async () =>
     (await honest.call('GET', '/api/v1/images/used/1/disk')).status === 200);
@@ -232,7 +235,7 @@ test('the lease of a consumer keeps a removed version', async () => {
     (await sql(a, 'SELECT 1 FROM tags WHERE name = ?', `image-lease:${used.hash}`)).length);
 });
 
-test('a consumer protects the base of its overlay with a lease', async () => {
+test('a consumer protects the base of its overlay with a lease', { skip }, async () => {
   const { hash } = await a.addImage('golden:1');
   await until('the consumer lists the image', async () =>
     (await honest.call('GET', '/api/v1/images/golden/1')).status === 200);
@@ -256,7 +259,7 @@ test('a consumer protects the base of its overlay with a lease', async () => {
     (await honest.api('GET', '/overlays?name=golden')).items.length === 0);
 });
 
-test('the overlays of a demoted member keep their bases until it unregisters them', async () => {
+test('the overlays of a demoted member keep their bases until it unregisters them', { skip }, async () => {
   const [node] = await startNodes(scope, ['retired'], { discovery: ['exchange'] });
   await admit(a, node);
   const ids = [];
@@ -286,7 +289,7 @@ test('the overlays of a demoted member keep their bases until it unregisters the
   await node.stop();
 });
 
-test('a demoted member keeps its images in the cluster, and can add none', async () => {
+test('a demoted member keeps its images in the cluster, and can add none', { skip }, async () => {
   const [node] = await startNodes(scope, ['demoted'], { discovery: ['exchange'] });
   await admit(a, node);
   const own = await node.addImage('own:1');
@@ -309,7 +312,7 @@ test('a demoted member keeps its images in the cluster, and can add none', async
   }
 });
 
-test('a consumer has a limited number of entries, and can still update them', async () => {
+test('a consumer has a limited number of entries, and can still update them', { skip }, async () => {
   const key = (i) => `copy/many/${i}/${hostile.id}/`;
   const count = async () => (await entriesOf(a, CATALOGUE))
     .filter((entry) => entry.startsWith(hostile.id)).length;

@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 
 import { FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd, HttpError } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Ledger } from '../lib/ledger.mjs';
 import { untilValuesStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -94,7 +95,7 @@ async function killInSync([from, to], round, count, victim) {
   return checkStore(victim, from.name);
 }
 
-test(`nodes are killed ${KILLS} times while they sync`, { timeout },
+test(`nodes are killed ${KILLS} times while they sync`, { timeout, skip: lacking('sqlite3') },
   async (t) => {
     const nodes = [await Firnd.start(t), await Firnd.start(t)];
     const midway = [];

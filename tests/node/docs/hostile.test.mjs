@@ -9,9 +9,11 @@ import { promisify } from 'node:util';
 
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
+const skip = lacking('sqlite3');
 const scope = fileScope();
 let node;
 let doc;
@@ -19,6 +21,7 @@ let friend;
 let ticket;
 
 before(async () => {
+  if (skip) return;
   const other = await Firnd.start(scope);
   node = await Firnd.start(scope);
   doc = await FirnDoc.create(node, 'ours');
@@ -53,7 +56,7 @@ async function assertUnharmed(label) {
 
 for (const [mode, reason] of [['forged', /signature/],
   ['foreign', /another document/], ['future', /future|ahead/]]) {
-  test(`entries are refused one by one: ${mode}`, async () => {
+  test(`entries are refused one by one: ${mode}`, { skip }, async () => {
     const refused = await node.metric('firn_docs_refused_total');
     const { id } = await misbehave(mode);
     const seen = await ended(id);
@@ -64,7 +67,7 @@ for (const [mode, reason] of [['forged', /signature/],
   });
 }
 
-test('who sends many forged entries is cut off', async () => {
+test('who sends many forged entries is cut off', { skip }, async () => {
   const { id } = await misbehave('forged', 5_000);
   const seen = await ended(id);
   assert.equal(seen.failed, 1);
@@ -72,7 +75,7 @@ test('who sends many forged entries is cut off', async () => {
   await assertUnharmed('many forged');
 });
 
-test('the same question again and again comes to an end', async () => {
+test('the same question again and again comes to an end', { skip }, async () => {
   const { id } = await misbehave('endless');
   const seen = await ended(id);
   assert.equal(seen.failed, 1);
@@ -81,7 +84,7 @@ test('the same question again and again comes to an end', async () => {
   await assertUnharmed('endless');
 });
 
-test('who asks beyond the document gets what is in it', async () => {
+test('who asks beyond the document gets what is in it', { skip }, async () => {
   await (await FirnDoc.create(node, 'other')).put('confidential', 'x');
   const { received, leaked } = await misbehave('around');
   assert.ok(received > 501 * 200, `${received} bytes`); // all of its entries
@@ -90,7 +93,7 @@ test('who asks beyond the document gets what is in it', async () => {
 });
 
 for (const mode of ['unknown', 'oversized', 'cut', 'noise']) {
-  test(`who names no document of ours is refused: ${mode}`, async () => {
+  test(`who names no document of ours is refused: ${mode}`, { skip }, async () => {
     const name = 'firn_docs_syncs_total{result="refused"}';
     const refused = await node.metric(name);
     const { received } = await misbehave(mode);

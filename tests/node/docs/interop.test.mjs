@@ -7,6 +7,7 @@ import { before, test } from 'node:test';
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, IrohDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035, IrohFiles } from '../lib/iroh.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { record } from '../lib/speed.mjs';
@@ -66,7 +67,7 @@ async function live(from, to, label) {
   return took;
 }
 
-test('iroh joins by a ticket of Firn, and gets all', async () => {
+test('iroh joins by a ticket of Firn, and gets all', { skip: lacking('sqlite3') }, async () => {
   const doc = await FirnDoc.create(a, 'ours');
   const pairs = some(500);
   await doc.putAll(pairs.slice(0, -2));
@@ -77,7 +78,7 @@ test('iroh joins by a ticket of Firn, and gets all', async () => {
   await untilEqualSums(doc, iroh);
 });
 
-test('Firn joins by a ticket of iroh, and gets all; then both write live',
+test('Firn joins by a ticket of iroh, and gets all; then both write live', { skip: lacking('sqlite3') },
   async (t) => {
     const theirs = await IrohDoc.create(iroh);
     const pairs = some(500);
@@ -107,7 +108,7 @@ function allWrite(docs, round) {
 const allDelete = (docs, prefix) =>
   Promise.all(docs.map((doc) => doc.delete(prefix).catch((e) => assert.equal(e.status, 404))));
 
-test('two of Firn and one of iroh write at once, also while one is cut off',
+test('two of Firn and one of iroh write at once, also while one is cut off', { skip: lacking('sqlite3') },
   async (t) => {
     const first = await FirnDoc.create(a, 'three');
     const third = await IrohDoc.join(iroh, await first.share('write'));
@@ -150,7 +151,7 @@ test('two of Firn and one of iroh write at once, also while one is cut off',
     await untilEqualSums(second, iroh);
   });
 
-test('deletions by prefix agree, whoever deletes', async () => {
+test('deletions by prefix agree, whoever deletes', { skip: lacking('sqlite3') }, async () => {
   const doc = await FirnDoc.create(a, 'deleted');
   const theirs = await IrohDoc.join(iroh, await doc.share('write'));
   const keys = ['a', 'a/b', 'a/b/c', 'ab', 'b', 'b/a'];
@@ -177,7 +178,7 @@ test('deletions by prefix agree, whoever deletes', async () => {
   await untilEqualSums(doc, iroh);
 });
 
-test('iroh hears of values that come to Firn after their entries', async () => {
+test('iroh hears of values that come to Firn after their entries', { skip: lacking('sqlite3') }, async () => {
   const writer = await FirnDoc.create(b, 'later');
   const between = await FirnDoc.join(a, await writer.share('write'), 'later');
   await a.api('PUT', '/docs/later/policy', { json: { fetch: 'nothing' } });
@@ -194,7 +195,7 @@ test('iroh hears of values that come to Firn after their entries', async () => {
   await assertValues(theirs, pairs);
 });
 
-test('an automatic sync succeeds although iroh refuses the shared connection', async (t) => {
+test('an automatic sync succeeds although iroh refuses the shared connection', { skip: lacking('sqlite3') }, async (t) => {
   const node = await Firnd.start(t);
   const doc = await FirnDoc.create(node, 'resumed');
   await doc.put('key', 'value');
@@ -208,7 +209,7 @@ test('an automatic sync succeeds although iroh refuses the shared connection', a
   assert.equal(peer.failed, 0, JSON.stringify(peer));
 });
 
-test('who has a ticket for reading cannot write', async () => {
+test('who has a ticket for reading cannot write', { skip: lacking('sqlite3') }, async () => {
   const ours = await FirnDoc.create(a, 'read ours');
   await ours.put('k', 'v');
   const reader = await IrohDoc.join(iroh, await ours.share('read'));

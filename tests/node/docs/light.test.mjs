@@ -6,10 +6,12 @@ import { before, test } from 'node:test';
 
 import { admit, clusterOf, formCluster, startNodes } from '../lib/cluster.mjs';
 import { FirnDoc } from '../lib/docs.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { sql, untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
+const skip = lacking('sqlite3');
 const scope = fileScope();
 let a, b, other, host, earlyKey;
 
@@ -32,6 +34,7 @@ async function lease(node, name, publisher = a) {
 }
 
 before(async () => {
+  if (skip) return;
   [a, b, other, host] = await startNodes(scope, ['a', 'b', 'other', 'host'], { discovery: ['exchange'] });
   await formCluster([a]);
   await until('the feature level has risen', async () => (await clusterOf(a)).feature_level.current >= 5);
@@ -44,9 +47,9 @@ before(async () => {
   await admit(a, host, '--consumer');
 });
 
-test('the earlier entries of a demoted member arrive', () => untilKey(host, earlyKey));
+test('the earlier entries of a demoted member arrive', { skip }, () => untilKey(host, earlyKey));
 
-test('the fleet view shows other consumers at once, and stays current', async () => {
+test('the fleet view shows other consumers at once, and stays current', { skip }, async () => {
   for (const member of [a, b]) await untilKey(member, `node/${host.id}/`);
   await other.stop(); // closes the view
   await other.restart({ samePort: true });
@@ -57,7 +60,7 @@ test('the fleet view shows other consumers at once, and stays current', async ()
   await untilKey(other, await lease(host, 'viewed'));
 });
 
-test('the entries of a consumer reach all members, but no other consumer', async () => {
+test('the entries of a consumer reach all members, but no other consumer', { skip }, async () => {
   await host.stop(); // closes the view
   await host.restart({ samePort: true });
   await until('the entries of the other consumer are removed', async () => await countBy(host, other) === 0);
@@ -74,7 +77,7 @@ test('the entries of a consumer reach all members, but no other consumer', async
   assert.equal(await countBy(host, other), 0);
 });
 
-test('a consumer continues with another member', async () => {
+test('a consumer continues with another member', { skip }, async () => {
   const [used, spare] = (await upstreamOf(host)).peer === a.id ? [a, b] : [b, a];
   await used.stop();
   await untilKey(spare, await lease(host, 'later', spare));

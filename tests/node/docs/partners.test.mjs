@@ -7,6 +7,7 @@ import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { timed } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -54,7 +55,7 @@ test('a sync with all does not wait for one that hangs', async (t) => {
 });
 
 for (const size of [5_000, 100_000]) {
-  test(`a value of ${size} bytes comes from another than who hangs`, async (t) => {
+  test(`a value of ${size} bytes comes from another than who hangs`, { skip: lacking('sqlite3') }, async (t) => {
     const [doc, ...others] = await three(t, 'value');
     const policy = (fetch) => doc.node.api('PUT', '/docs/value/policy',
       { json: { fetch } });
@@ -82,7 +83,7 @@ for (const size of [5_000, 100_000]) {
   });
 }
 
-test('a value comes after one of those that hang goes on', async (t) => {
+test('a value comes after one of those that hang goes on', { skip: lacking('sqlite3') }, async (t) => {
   const [doc, ...others] = await three(t, 'turns');
   await doc.node.api('PUT', '/docs/turns/policy', { json: { fetch: 'nothing' } });
   // Which of them is asked last is not known, so each goes on once.
@@ -102,7 +103,7 @@ test('a value comes after one of those that hang goes on', async (t) => {
   }
 });
 
-test('a value that only a slow node has comes from there', async (t) => {
+test('a value that only a slow node has comes from there', { skip: lacking('sqlite3') }, async (t) => {
   const [doc, lacks, holder] = await three(t, 'slow');
   for (const { node } of [doc, lacks]) {
     await node.api('PUT', '/docs/slow/policy', { json: { fetch: 'nothing' } });
@@ -122,7 +123,7 @@ test('a value that only a slow node has comes from there', async (t) => {
   assert.deepEqual((await answer.asked).body, value);
 });
 
-test('a member fetches values from a writer outside its cluster, and syncs with it', async (t) => {
+test('a member fetches values from a writer outside its cluster, and syncs with it', { skip: lacking('sqlite3') }, async (t) => {
   const [member, guest] = await Promise.all([1, 2].map(() => startNode(t)));
   await member.api('POST', '/cluster', { json: {} });
   const doc = await FirnDoc.create(member, 'guest');

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 
 import { admit, formCluster, startNode } from '../lib/cluster.mjs';
 import { arrives, FirnDoc } from '../lib/docs.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { sql, storedEntries } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -47,7 +48,7 @@ async function syncBothWays(a, b) {
   }
 }
 
-test('a removed node is forgotten, also by a member that was offline', async (t) => {
+test('a removed node is forgotten, also by a member that was offline', { skip: lacking('sqlite3') }, async (t) => {
   const [founder, absent, removed] = await clusterWithImage(t);
   await Promise.all([absent.stop(), removed.stop()]);
   await founder.api('DELETE', `/cluster/members/${removed.id}`);
@@ -66,7 +67,7 @@ test('a removed node is forgotten, also by a member that was offline', async (t)
 });
 
 test('a released member keeps the entries of a removed node, but cannot bring them back',
-  { skip: old.skip }, async (t) => {
+  { skip: old.skip || lacking('sqlite3') }, async (t) => {
     const [founder, released, removed] = await clusterWithImage(t, { program: old.firnd });
     await removed.stop();
     await founder.api('DELETE', `/cluster/members/${removed.id}`);
@@ -78,7 +79,7 @@ test('a released member keeps the entries of a removed node, but cannot bring th
     await arrives(new FirnDoc(founder, 'metadata'), 'later', 'x');
   });
 
-test('the entries of a node return when the node joins again', async (t) => {
+test('the entries of a node return when the node joins again', { skip: lacking('sqlite3') }, async (t) => {
   const [founder, , node] = await clusterWithImage(t);
   await node.api('DELETE', '/cluster');
   await untilKeys(founder, node, '');

@@ -15,6 +15,7 @@ import { startNode } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { openapi } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { clusterId, newPublisher } from '../lib/signing.mjs';
@@ -84,7 +85,8 @@ test('a generated TypeScript client runs the tutorial', async (t) => {
 // Debian 12 has Node.js 18.
 const isNodeTooOld = process.versions.node.localeCompare('20.19', 'en', { numeric: true }) < 0;
 
-test('a client from hey-api uploads bytes and does a release', { skip: isNodeTooOld && 'needs Node.js 20.19' }, async (t) => {
+test('a client from hey-api uploads bytes and does a release',
+  { skip: isNodeTooOld && 'needs Node.js 20.19' || lacking('b3sum') }, async (t) => {
   const { createClient } = await import('@hey-api/openapi-ts');
   // The client cannot compute the hash of a folder, so only images need a signature.
   const publisher = newPublisher(t);

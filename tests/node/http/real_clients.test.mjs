@@ -11,7 +11,8 @@ import { test } from 'node:test';
 import { missing, openBrowser, openContext, openPage, press } from '../lib/browser.mjs';
 import { untilVoters } from '../lib/cluster.mjs';
 import { DeployedNode, hostsMissing, PASSWORD } from '../lib/deployment.mjs';
-import { CLIENTS } from '../lib/http_clients.mjs';
+import { CLIENTS, clientsMissing } from '../lib/http_clients.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns } from '../lib/netns.mjs';
 import { PROXIES, startProxyOnHost } from '../lib/proxies.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
@@ -199,11 +200,11 @@ async function checkChromium(t, { node, promote, valueOf, newFile, tooLarge }, b
   });
 }
 
-test('clients on another host', { skip: hostsMissing || missing }, async (t) => {
+test('clients on another host', { skip: hostsMissing || missing || clientsMissing }, async (t) => {
   const site = await startSite(t);
   const browser = await openBrowser(t);
   for (const route of ROUTES) {
-    await t.test(route, async (each) => {
+    await t.test(route, { skip: route === 'nginx' && lacking('/usr/sbin/nginx', 'openssl') }, async (each) => {
       const base = route === 'tls' ? site.node.remoteUrl : await startProxyOnHost(site.scope, route, site.node);
       await checkPrograms(each, site, base);
       await checkChromium(each, site, base, browser);

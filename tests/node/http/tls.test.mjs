@@ -12,6 +12,7 @@ import { connect as connectTls } from 'node:tls';
 
 import { firn } from '../lib/cli.mjs';
 import { formCluster, startNode } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
@@ -48,7 +49,7 @@ function nameSeen(agent = new Agent()) {
   });
 }
 
-test('the HTTP threads sleep while a client delays its handshake', { skip }, async (t) => {
+test('the HTTP threads sleep while a client delays its handshake', { skip: skip || lacking('ps') }, async (t) => {
   const { node } = await open(t, 'viewer', ['--http.idle_timeout=1h']);
   const silent = connect(8420, HOST).on('error', () => {});
   t.after(() => silent.destroy());
@@ -86,7 +87,8 @@ test('a refusal arrives while the client is still sending', { skip }, async (t) 
   }
 });
 
-test('a new certificate is used without a restart, and an invalid one is reported', { skip }, async (t) => {
+test('a new certificate is used without a restart, and an invalid one is reported',
+  { skip: skip || lacking('openssl') }, async (t) => {
   const dir = tempDir(t);
   const path = join(dir, 'node.pem');
   const replace = (from) => {
@@ -114,7 +116,8 @@ test('a new certificate is used without a restart, and an invalid one is reporte
   assert.equal((await node.node()).http_certificate.problem, null);
 });
 
-test('an existing token works with a new certificate only if the certificate verifies', { skip }, async (t) => {
+test('an existing token works with a new certificate only if the certificate verifies',
+  { skip: skip || lacking('openssl') }, async (t) => {
   const dir = tempDir(t);
   const [right, foreign] = [certify(dir, 'right'), certify(dir, 'foreign', 90, '192.0.2.99')];
   const { node, token } = await open(t, 'operator', [`--http.tls_cert=${right}`]);
@@ -144,15 +147,7 @@ function documented() {
   return page.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/gm).map((it) => it.replace(/^ {4}/gm, ''));
 }
 
-function hasPrometheus() {
-  try {
-    return execFileSync('prometheus', ['--version'], { stdio: 'pipe' }).length > 0;
-  } catch {
-    return false;
-  }
-}
-
-const noPrometheus = skip || (!hasPrometheus() && 'there is no prometheus');
+const noPrometheus = skip || lacking('prometheus');
 
 /** Starts Prometheus for a node. Returns a function that gives the first value of a query. */
 function startPrometheus(t, node, token, configuration) {

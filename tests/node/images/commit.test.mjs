@@ -1,7 +1,7 @@
 // `firn images commit`. qemu-io plays the VM, and `qemu-img compare` judges the result.
 
 import assert from 'node:assert/strict';
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, statSync, truncateSync,
@@ -12,13 +12,14 @@ import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { code, lines } from '../lib/cli.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { startWithNbd } from '../lib/nbd.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
-const noQemu = spawnSync('qemu-io', ['--version']).error && 'qemu-utils is not installed';
+const noQemu = lacking('qemu-img', 'qemu-io');
 const MiB = 1 << 20;
 // It has a hole, and ends within a sector.
 const BASE = Buffer.concat([randomBytes(2 * MiB), Buffer.alloc(MiB), randomBytes(MiB + 100)]);

@@ -1,6 +1,6 @@
 // A VM keeps reading the bytes that it started with: addresses, leases and overlays.
 import assert from 'node:assert/strict';
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { code, firn } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lackingQemuHttp } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -18,8 +19,7 @@ const API = '/api/v1/images';
 const HOUR_MS = 3600_000;
 const [OLD, NEW] = [randomBytes(300_000), randomBytes(300_000)];
 
-const noQemu = !/\bhttp\b/.test(spawnSync('qemu-img', ['--help']).stdout ?? '') &&
-  'qemu-utils and qemu-block-extra are not installed';
+const noQemu = lackingQemuHttp();
 const qemuImg = async (cwd, ...args) =>
   (await promisify(execFile)('qemu-img', args, { cwd })).stdout;
 

@@ -6,6 +6,7 @@ import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { admit, clusterOf, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { hasReplica, holdersOf, storedEntries, untilValuesStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -40,7 +41,7 @@ const untilHolds = (node, member, images) => until(`${images} replicas are repor
 });
 
 describe('members that leave', { concurrency: 4 }, () => {
-  test('a drain moves the images, survives a restart, and can be undone', async (t) => {
+  test('a drain moves the images, survives a restart, and can be undone', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startNamed(t, 'abc', ['--images.grace=1s']);
     const [a, b, c] = nodes;
     await formAtLevel3(nodes);
@@ -76,7 +77,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     assert.equal((await a.cli(['cluster', 'drain', 'c', '--undo', '--status'])).code, code.usage);
   });
 
-  test('a drain reports a lack of space, and a node that is offline', async (t) => {
+  test('a drain reports a lack of space, and a node that is offline', { skip: lacking('sqlite3') }, async (t) => {
     const [[a], [b]] = await Promise.all(
       [startNamed(t, 'a', ['--store.quota=2MiB']), startNamed(t, 'b')]);
     await formAtLevel3([a, b]);
@@ -94,7 +95,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     await until('the drain lacks a source', isBlockedBy('no_source'));
   });
 
-  test('a member that was offline learns of new images before it reports a drain as done', async (t) => {
+  test('a member that was offline learns of new images before it reports a drain as done', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startNamed(t, 'abc');
     const [a, b, c] = nodes;
     await formAtLevel3(nodes);
@@ -108,7 +109,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     assert.deepEqual([drain.remaining, drain.at_risk], [1, 1]);
   });
 
-  test('leave and remove name the images that the cluster loses', async (t) => {
+  test('leave and remove name the images that the cluster loses', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startNamed(t, 'abc');
     const [a, b, c] = nodes;
     await formAtLevel3(nodes);
@@ -145,7 +146,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     assert.equal((await a.api('GET', '/images')).items.length, 2);
   });
 
-  test('new images get replicas on the permanent members that are online', async (t) => {
+  test('new images get replicas on the permanent members that are online', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startNamed(t, 'abcde');
     const [a, b, c, d, ephemeral] = nodes;
     await formAtLevel3([a, b, c, d]);

@@ -7,6 +7,7 @@ import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode, startWithSecret } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { asOwner, releasedPrograms } from '../lib/released.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { hasReplica } from '../lib/stored.mjs';
@@ -315,7 +316,8 @@ describe('outdated nodes', { concurrency: 3 }, () => {
   });
 
   for (const kind of ['with', 'without'])
-    test(`${kind} a member list, a deletion without a majority yields to a missed promotion`, async (t) => {
+    test(`${kind} a member list, a deletion without a majority yields to a missed promotion`,
+      { skip: lacking('sqlite3') }, async (t) => {
       const [a, b] = kind === 'with' ? await startCluster(t, 2) : await startWithSecret(t, 'a', 'b');
       const rejoin = async () => kind === 'with' || await b.connect(a.peer);
       const listing = async (node) => (await node.api('GET', '/images')).items.map((im) => `${im.version}=${im.channels}`).join(' ');
@@ -354,7 +356,7 @@ describe('outdated nodes', { concurrency: 3 }, () => {
       assert.ok(await hasReplica(a, promoted));
     });
 
-  test('a holder that is cut off keeps its replica until the deletion is settled', async (t) => {
+  test('a holder that is cut off keeps its replica until the deletion is settled', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startCluster(t, 2);
     const [promoted, unused] = [await b.addImage('os:1', 20_000), await b.addImage('os:2', 20_000)];
     for (const version of [1, 2]) await b.api('PUT', `/images/os/${version}/placement`, { json: { replicas: 1 } });
@@ -374,7 +376,7 @@ describe('outdated nodes', { concurrency: 3 }, () => {
     assert.deepEqual(await contentOf(b), promoted.bytes);
   });
 
-  test('the unsettled deletion of a removed member keeps no replica', async (t) => {
+  test('the unsettled deletion of a removed member keeps no replica', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startCluster(t, 2);
     const image = await a.addImage('os:1', 20_000);
     await a.api('PUT', '/images/os/1/placement', { json: { replicas: 1 } });

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 
 import { startWithSecret } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { PASSWORD } from '../lib/login.mjs';
 import { hasReplica, holdersOf, sql } from '../lib/stored.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
@@ -50,7 +51,7 @@ test('an image that was added on one node is available by name on all nodes', as
   assert.deepEqual(disk.body, bytes.subarray(500_000, 500_100));
 });
 
-test('the content of a version never changes, and channels have no disk', async (t) => {
+test('the content of a version never changes, and channels have no disk', { skip: lacking('sqlite3') }, async (t) => {
   const [a] = await openCluster(t, ['a']);
   await put(a, 'debian/12', pattern(5000));
   assert.equal((await put(a, 'debian/12', pattern(5000))).status, 200);
@@ -91,7 +92,7 @@ async function addImage(node, ref, bytes) {
   return { ref, hash, bytes };
 }
 
-test('three replicas are created, and a lost one is replaced', async (t) => {
+test('three replicas are created, and a lost one is replaced', { skip: lacking('sqlite3') }, async (t) => {
   const nodes = await openCluster(t, ['a', 'b', 'c', 'd', 'e'], ['--images.grace=3s',
     '--peers.dead_after=2s', '--peers.ping_interval=500ms', '--topology.interval=500ms']);
   const [a] = nodes;
@@ -111,7 +112,7 @@ test('three replicas are created, and a lost one is replaced', async (t) => {
   await until('the original placement applies again', areHolders([first, second, third]), 60_000);
 });
 
-test('fetching a new version transfers only the changed parts', async (t) => {
+test('fetching a new version transfers only the changed parts', { skip: lacking('sqlite3') }, async (t) => {
   const [a, b, c] = await openCluster(t, ['a', 'b', 'c']);
   const old = await addImage(a, 'x:1', randomBytes(3_000_000));
   await a.api('PUT', '/images/x/1/placement', { json: { replicas: 'all' } });

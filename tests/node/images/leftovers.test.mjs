@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { admit, formCluster, untilLinked } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasFile, hasReplica, sql, untilDeleted } from '../lib/stored.mjs';
@@ -30,7 +31,7 @@ function shiftedClock(t) {
   return { env, setHours };
 }
 
-test('a consumer removes only the unused copies that its rollout has fetched', async (t) => {
+test('a consumer removes only the unused copies that its rollout has fetched', { skip: lacking('sqlite3') }, async (t) => {
   const [member, host] = await Promise.all([start(t, 'member'), start(t, 'host')]);
   await formCluster([member]);
   await admit(member, host, '--consumer');
@@ -66,7 +67,7 @@ test('a consumer removes only the unused copies that its rollout has fetched', a
   assert.deepEqual(Object.keys(kept).filter((version) => !hasFile(host, kept[version])), []);
 });
 
-test('a consumer keeps its copy while the cluster may undo the deletion', async (t) => {
+test('a consumer keeps its copy while the cluster may undo the deletion', { skip: lacking('sqlite3') }, async (t) => {
   const [member, host] = await Promise.all([start(t, 'member'), start(t, 'host')]);
   await formCluster([member]);
   await admit(member, host, '--consumer');
@@ -102,7 +103,7 @@ test('a consumer keeps its copy while the cluster may undo the deletion', async 
   assert.deepEqual(kept.map((image) => hasFile(host, image)), [true, true, true]);
 });
 
-test('a full member removes a fetched replica a day after the deletion', async (t) => {
+test('a full member removes a fetched replica a day after the deletion', { skip: lacking('sqlite3') }, async (t) => {
   const { env, setHours } = shiftedClock(t);
   const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
   await formCluster([origin, holder]);
@@ -123,7 +124,7 @@ test('a full member removes a fetched replica a day after the deletion', async (
 });
 
 // The first pass begins within a second of the start, or of the first sync.
-describe('a deletion that may not be final', { concurrency: true }, () => {
+describe('a deletion that may not be final', { concurrency: true, skip: lacking('sqlite3') }, () => {
   async function replicate(origin, holder, ref) {
     const image = await origin.addImage(ref);
     await origin.api('PUT', `${pathOf(image)}/placement`, { json: { replicas: 'all' } });

@@ -13,6 +13,7 @@ import { code, firn, program } from '../lib/cli.mjs';
 import { admit, untilLinked } from '../lib/cluster.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { cannotMount as skip, MountPoint } from '../lib/mount.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -87,7 +88,8 @@ except OSError as e:
     assert e.errno == errno.ENXIO, e
 print(found)`, join(point.dir, name)));
 
-test('an image is a sparse read-only file that is fetched as it is read', { skip }, async (t) => {
+test('an image is a sparse read-only file that is fetched as it is read',
+  { skip: skip || lacking('sqlite3', 'qemu-img') }, async (t) => {
   const { host, file, bytes, hash } = await startPair(t);
   const point = await MountPoint.create(t);
   await point.mount(host.apiUrl);
@@ -239,7 +241,7 @@ test('open files and bind mounts survive restarts of the mount', { skip }, async
   assert.deepEqual(await names(point.path()), ['disk']);
 });
 
-test('qemu responds while a read with aio=native waits for the node', { skip }, async (t) => {
+test('qemu responds while a read with aio=native waits for the node', { skip: skip || lacking('qemu-io') }, async (t) => {
   const node = await startNode(t);
   await put(node, 'os/1', Buffer.alloc(MIB, 7));
   const point = await MountPoint.create(t);
@@ -450,7 +452,7 @@ test('the layout for Proxmox VE has one file for each version that it can use', 
   const disks = { 'a/1_2': 'a_1_2', 'a_1/2': 'a+5f1_2', 'a/1~rc': 'a_1+7erc', 'a/1+7erc': 'a_1+2b7erc', 'A/1.qcow2': 'A_1.qcow2' };
   const listed = ['os_1.qcow2', 'os_2.vmdk', 'os_3.ova', ...Object.values(disks).map((name) => `${name}.raw`)].sort();
 
-  await t.test('names and extensions', async () => {
+  await t.test('names and extensions', { skip: lacking('qemu-img') }, async () => {
     for (const image of Object.keys(disks)) await put(node, image, image);
     for (const [version, format] of [[1, 'qcow2'], [2, 'vmdk'], [4, 'vhdx']]) {
       const file = join(tempDir(t), 'disk');

@@ -1,6 +1,6 @@
 // Images through NBD, read by libnbd, by qemu and by a client that sends arbitrary messages.
 import assert from 'node:assert/strict';
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { CMD, NbdClient, OPT, pack, REP, startWithNbd } from '../lib/nbd.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, stateOf } from '../lib/stored.mjs';
@@ -20,8 +21,7 @@ const SIZE = 16 * MIB + 1536;
 const DATA = [[0, randomBytes(MIB)], [8 * MIB, randomBytes(MIB)], [16 * MIB, randomBytes(1536)]];
 const EXTENTS = [[MIB, 0], [7 * MIB, ZERO], [MIB, 0], [7 * MIB, ZERO], [1536, 0]];
 
-const skip = ['nbdinfo', 'qemu-img'].some((program) => spawnSync(program, ['--version']).status !== 0) &&
-  'libnbd-bin and qemu-utils are not installed';
+const skip = lacking('nbdinfo', 'nbdcopy', 'qemu-img');
 const run = async (program, ...args) => (await promisify(execFile)(program, args)).stdout;
 const assertBytes = (got, expected) => assert.ok(got.equals(expected), 'the export has other bytes');
 const untilMetric = (node, name, value) =>
@@ -66,7 +66,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
     await until('the profile is replaced', async () => `${await node.api('GET', profile)}` === '{"groups":[512,64]}');
   });
 
-  test('nbdinfo, nbdcopy and qemu-img agree with the source', { skip }, async (t) => {
+  test('nbdinfo, nbdcopy and qemu-img agree with the source', { skip: skip || lacking('sqlite3') }, async (t) => {
     const { host, file, hash, bytes } = await startPair(t);
     const { exports: listed } = JSON.parse(await run('nbdinfo', '--json', '--list', host.nbd('')));
     assert.deepEqual(listed.map((e) => [e['export-name'], e['export-size'], e.is_read_only, e.can_multi_conn,
@@ -167,7 +167,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
       [[7 * MIB - 1, ZERO]]);
   });
 
-  test('a damaged part is fetched again, and other reads continue meanwhile', async (t) => {
+  test('a damaged part is fetched again, and other reads continue meanwhile', { skip: lacking('sqlite3') }, async (t) => {
     const { source, host, hash, bytes } = await startPair(t);
     const client = await NbdClient.open(t, host.socket, 'disk:1');
     await client.request(CMD.cache, 0, SIZE);

@@ -2,7 +2,7 @@
 // a file counts as deleted.
 
 import assert from 'node:assert/strict';
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { code } from '../lib/cli.mjs';
 import { formCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { cannotMount } from '../lib/mount.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
@@ -20,7 +21,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.3.0');
-const noQemu = spawnSync('qemu-img', ['--version']).error && 'qemu-img is not installed';
+const noQemu = lacking('qemu-img');
 const BASE = randomBytes(1 << 20);
 
 const qemuImg = (...args) => promisify(execFile)('qemu-img', args);

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { hasReplica, holdersOf, sql } from '../lib/stored.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { netnsMissing, Netns } from '../lib/netns.mjs';
@@ -14,7 +15,7 @@ const ARGS = [`--images.grace=${GRACE_S}s`, '--peers.dead_after=2s', '--peers.pi
   '--topology.interval=500ms', '--peers.retry_max=1s'];
 
 test('a site that is cut off neither creates nor releases replicas', {
-  skip: netnsMissing(), timeout: 180_000 }, async (t) => {
+  skip: netnsMissing() || lacking('sqlite3'), timeout: 180_000 }, async (t) => {
   const hosts = await Netns.lan(t, 5);
   const nodes = [];
   for (const ns of hosts) {

@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { MIB } from '../lib/disk_image.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { parentQuery, patchOf } from '../lib/patch.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -20,7 +21,7 @@ const AT = MIB + 8192;
 const assertBytes = (got, expected) => assert.ok(got.equals(expected), 'the node has delivered other bytes');
 const evict = (file) => execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0', 'status=none']);
 
-for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}`, async (t) => {
+for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}`, { skip: lacking('sqlite3') }, async (t) => {
   const disk = await FailingDisk.create(t, { type });
   if (!disk) {
     t.skip(`needs FUSE, loop devices and mkfs.${type}`);

@@ -8,6 +8,7 @@ import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { admit, formCluster, startNode, startNodes, untilVoters } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
   from '../lib/stored.mjs';
 import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
@@ -58,7 +59,7 @@ const tagsOnDisk = async (node) => (await sql(node, 'SELECT name FROM tags')).fl
 const TOGETHER = { concurrency: 4 };
 
 describe('replicas', TOGETHER, () => {
-  test('a new cluster makes three replicas, and restores a removed and a damaged one',
+  test('a new cluster makes three replicas, and restores a removed and a damaged one', { skip: lacking('sqlite3') },
     async (t) => {
       const nodes = await startLab(t, 'abc', ['--store.scrub_interval=1s']);
       const image = await addImage(nodes[0], 'debian:12');
@@ -70,7 +71,7 @@ describe('replicas', TOGETHER, () => {
       await allHave(nodes, image);
     });
 
-  test('a removed file is noticed without the scrub, and not counted until it is back',
+  test('a removed file is noticed without the scrub, and not counted until it is back', { skip: lacking('sqlite3') },
     async (t) => {
       const [a, b] = await startLab(t, 'ab', ['--store.scrub_interval=0s']);
       const image = await replicate([a, b], 'x:1');
@@ -83,7 +84,7 @@ describe('replicas', TOGETHER, () => {
       await counts(a, image, 2);
     });
 
-  test('a replica that is deleted through the API is fetched again', async (t) => {
+  test('a replica that is deleted through the API is fetched again', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const image = await replicate([a, b], 'x:1');
     await counts(a, image, 2);
@@ -91,7 +92,7 @@ describe('replicas', TOGETHER, () => {
     await allHave([a, b], image);
   });
 
-  test('simultaneous forced deletions leave a replica', async (t) => {
+  test('simultaneous forced deletions leave a replica', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startLab(t, 'ab');
     const images = await Promise.all([1, 2, 3, 4].map((n) => replicate(nodes, `x:${n}`)));
     for (const image of images) {
@@ -104,7 +105,7 @@ describe('replicas', TOGETHER, () => {
     for (const image of images) await allHave(nodes, image);
   });
 
-  test('a holder that has lost its file or was killed does not permit a deletion', async (t) => {
+  test('a holder that has lost its file or was killed does not permit a deletion', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const [x, y] = await Promise.all(['x:1', 'y:1'].map((ref) => replicate([a, b], ref)));
     const assertStays = async (image) => {
@@ -120,7 +121,7 @@ describe('replicas', TOGETHER, () => {
     await assertStays(y);
   });
 
-  test('without a policy the replicas stay, and holders without the labels are listed',
+  test('without a policy the replicas stay, and holders without the labels are listed', { skip: lacking('sqlite3') },
     async (t) => {
       const nodes = await startLab(t, 'abc', ['--images.grace=1s']);
       const [a, b, c] = nodes;
@@ -140,7 +141,7 @@ describe('replicas', TOGETHER, () => {
       await until('one replica is left', async () => (await holdersOf(nodes, image)).length === 1);
     });
 
-  test('an offline holder is shown as offline, and is not used as a source', async (t) => {
+  test('an offline holder is shown as offline, and is not used as a source', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const image = await addImage(b, 'x:1');
     await until('the other node knows the replica', async () =>
@@ -190,7 +191,7 @@ describe('replicas', TOGETHER, () => {
     await unreadable(5);
   });
 
-  test('a policy without a version holds for versions that any member adds later', async (t) => {
+  test('a policy without a version holds for versions that any member adds later', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startLab(t, 'ab', [LISTED, '--node.labels=site=berlin']);
     const [a, b] = nodes;
     const policyOf = async (node, ref) => (await placement(node, { ref })).replicas;
@@ -230,7 +231,7 @@ describe('replicas', TOGETHER, () => {
     assert.equal(await policyOf(b, (await addImage(b, 'x:9')).ref), 'auto');
   });
 
-  test('a policy for later versions holds beside a node of 0.3.0', { skip: previous.skip }, async (t) => {
+  test('a policy for later versions holds beside a node of 0.3.0', { skip: previous.skip || lacking('sqlite3') }, async (t) => {
     const [a] = await startNamed(t, 'a', ['--cluster.max_feature_level=3']);
     const released = await startNode(t, { name: 'old', program: previous.firnd, discovery: ['exchange'] });
     await formCluster([a, released]);
@@ -242,7 +243,8 @@ describe('replicas', TOGETHER, () => {
       /applies only to x:3\. Add later versions with --copies/);
   });
 
-  test('replicas avoid a node with a full disk, also after its restart, until space is freed', async (t) => {
+  test('replicas avoid a node with a full disk, also after its restart, until space is freed',
+    { skip: lacking('sqlite3') }, async (t) => {
     const scope = new Scope();
     t.after(() => scope.close());
     const disk = SmallDisk.create(scope, 128 * 2 ** 20);
@@ -308,7 +310,7 @@ describe('replicas', TOGETHER, () => {
     });
   });
 
-  test('a node that cannot store changes says so, also after its restart, and catches up', async (t) => {
+  test('a node that cannot store changes says so, also after its restart, and catches up', { skip: lacking('sqlite3') }, async (t) => {
     const scope = new Scope();
     t.after(() => scope.close());
     const disk = SmallDisk.create(scope, 128 * 2 ** 20);
@@ -381,7 +383,7 @@ describe('replicas', TOGETHER, () => {
     await full.succeed(['images', 'keep', 'x', '--last', '1']);
   });
 
-  test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip },
+  test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip || lacking('sqlite3') },
     async (t) => {
       const [a] = await startNamed(t, 'a');
       const [founder, b] = await Promise.all([1, 2].map(() =>
@@ -396,7 +398,7 @@ describe('replicas', TOGETHER, () => {
       await a.succeed(['rm', '--force', image.hash]);
     });
 
-  test('a replica that was lost while its node was down is fetched again', async (t) => {
+  test('a replica that was lost while its node was down is fetched again', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const removed = await replicate([a, b], 'x:1');
     const untagged = await addImage(b, 'y:1');
@@ -411,7 +413,7 @@ describe('replicas', TOGETHER, () => {
     await allHave([b], untagged);
   });
 
-  test('a version that is deleted and added again gets replicas of the new content',
+  test('a version that is deleted and added again gets replicas of the new content', { skip: lacking('sqlite3') },
     async (t) => {
       const [a, b] = await startLab(t, 'ab');
       await replicate([a, b], 'x:1');
@@ -423,7 +425,7 @@ describe('replicas', TOGETHER, () => {
       await allHave([a, b], image);
     });
 
-  test('an entry that arrives before its value does not release the replica', async (t) => {
+  test('an entry that arrives before its value does not release the replica', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const edited = await addImage(a, 'x:1');
     const deleted = await addImage(a, 'y:1');
@@ -436,7 +438,7 @@ describe('replicas', TOGETHER, () => {
     assert.ok(await hasReplica(a, edited));
   });
 
-  test('no client can change the tag of a replica, or delete the last one', async (t) => {
+  test('no client can change the tag of a replica, or delete the last one', { skip: lacking('sqlite3') }, async (t) => {
     const [a] = await startNamed(t, 'a');
     const image = await addImage(a, 'x:1');
     const { hash } = await a.addBytes(randomBytes(100));
@@ -469,7 +471,7 @@ describe('replicas', TOGETHER, () => {
     await a.fails(['rm', image.hash], code.failed, /has the hold "base"/);
   });
 
-  test('a shortage shows in the command, status, doctor and metrics', async (t) => {
+  test('a shortage shows in the command, status, doctor and metrics', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab', ['--node.labels=site=berlin']);
     const image = await replicate([a, b], 'x:1');
     const copies = async (...args) => (await a.succeed(['images', 'copies', 'x:1', ...args])).err;
@@ -498,7 +500,7 @@ describe('replicas', TOGETHER, () => {
     assert.equal((await placement(a, image)).warning, null);
   });
 
-  test('the loss of the only replica is reported without a policy', async (t) => {
+  test('the loss of the only replica is reported without a policy', { skip: lacking('sqlite3') }, async (t) => {
     const [a] = await startNamed(t, 'a');
     const image = await addImage(a, 'x:1');
     rmSync(fileOf(a, image.hash));
@@ -511,7 +513,7 @@ describe('replicas', TOGETHER, () => {
     await counts(a, image, 1);
   });
 
-  test('prefetch reaches all nodes, or only the named ones', async (t) => {
+  test('prefetch reaches all nodes, or only the named ones', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startLab(t, 'abc');
     const [a, b, c] = nodes;
     const [first, second] = [await addImage(a, 'x:1'), await addImage(a, 'x:2')];
@@ -532,7 +534,7 @@ describe('replicas', TOGETHER, () => {
     assert.equal(await stateOf(c, second.hash), 'absent');
   });
 
-  test('images that a node had before it founded or joined a cluster stay', async (t) => {
+  test('images that a node had before it founded or joined a cluster stay', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startNamed(t, 'ab');
     const [founders, own, clashing] =
       [await addImage(a, 'x:1'), await addImage(b, 'own:1'), await addImage(b, 'x:1')];
@@ -548,7 +550,7 @@ describe('replicas', TOGETHER, () => {
     assert.ok(await hasReplica(b, own));
   });
 
-  test('a founder that has left another cluster adds its replicas again from their tags',
+  test('a founder that has left another cluster adds its replicas again from their tags', { skip: lacking('sqlite3') },
     async (t) => {
       const [a, b] = await startNamed(t, 'ab');
       const own = await addImage(b, 'own:1');
@@ -563,7 +565,7 @@ describe('replicas', TOGETHER, () => {
       assert.ok(await hasReplica(b, image) && await hasReplica(b, own));
     });
 
-  test('a node that leaves drops the channels and settings, and takes replicas when it returns',
+  test('a node that leaves drops the channels and settings, and takes replicas when it returns', { skip: lacking('sqlite3') },
     async (t) => {
       const [a, b] = await startNamed(t, 'ab');
       await addImage(b, 'x:1');

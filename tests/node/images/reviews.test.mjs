@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 
 import { formCluster } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -43,7 +44,7 @@ async function agrees(node, expected) {
       unreadable: await node.metric('firn_images_unreadable') }]);
 }
 
-test('each kind of change has the result of a complete review, without causing one', async (t) => {
+test('each kind of change has the result of a complete review, without causing one', { skip: lacking('sqlite3') }, async (t) => {
   // The ranking prefers the node with far more space.
   const nodes = await Promise.all([['a', '1000TiB'], ['b', '1GiB']].map(([name, quota]) => startWithNbd(t, {
     cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, '--images.grace=1s', `--store.quota=${quota}`] })));
@@ -101,7 +102,7 @@ test('each kind of change has the result of a complete review, without causing o
 });
 
 // GET /placement makes a node read the catalogue, so this test watches only the node's database.
-test('a node fetches and releases replicas without a request', async (t) => {
+test('a node fetches and releases replicas without a request', { skip: lacking('sqlite3') }, async (t) => {
   const nodes = await Promise.all(['a', 'b'].map((name) => startWithNbd(t, {
     cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
   const [a, b] = nodes;

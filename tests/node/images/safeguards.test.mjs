@@ -7,6 +7,7 @@ import { describe, test } from 'node:test';
 
 import { admit, formCluster, startNode, startNodes, startWithSecret, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, hasFile, hasReplica, sql, untilValuesStored } from '../lib/stored.mjs';
 import { letRun, until } from '../lib/wait.mjs';
@@ -74,7 +75,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     await until('the copy is freed', async () => !await survivesPrune(cache, base));
   });
 
-  test('a former replica is held as a base before it has that tag', async (t) => {
+  test('a former replica is held as a base before it has that tag', { skip: lacking('sqlite3') }, async (t) => {
     const node = await startNode(t);
     const base = await node.addImage('os:1');
     await register(t, node);
@@ -89,7 +90,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     assert.ok(hasFile(node, base));
   });
 
-  test('the base of a removed member keeps its tag until the doubt is written', async (t) => {
+  test('the base of a removed member keeps its tag until the doubt is written', { skip: lacking('sqlite3') }, async (t) => {
     const [node, host] = await startMembers(t, 'ab');
     const base = await node.addImage('os:1');
     const tag = `/tags/image-lease:${base.hash}`;
@@ -135,7 +136,8 @@ describe('safeguards', { concurrency: 4 }, () => {
     assert.equal((await doubtsOf(node)).length, 1);
   });
 
-  test('without a member list, keep waits for reports of use, for channels, and for a majority', async (t) => {
+  test('without a member list, keep waits for reports of use, for channels, and for a majority',
+    { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startWithSecret(t, 'a', 'b');
     await a.connect(b.peer);
     await untilLinked(a, b);
@@ -154,7 +156,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     await untilPlan(/at most half of the nodes are online/);
   });
 
-  test('the replica of a deleted version stays while a channel names it', async (t) => {
+  test('the replica of a deleted version stays while a channel names it', { skip: lacking('sqlite3') }, async (t) => {
     const [node] = await startMembers(t, 'a');
     const images = [await node.addImage('os:1'), await node.addImage('os:2')];
     await node.succeed(['images', 'promote', 'os:1', 'stable']);
@@ -164,7 +166,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     assert.ok(await hasReplica(node, images[0]));
   });
 
-  test('a surplus replica stays unless the chosen holder confirms its own', async (t) => {
+  test('a surplus replica stays unless the chosen holder confirms its own', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await Promise.all(['surplus', 'chosen'].map((role) =>
       startNode(t, { ...NODE, args: [`--node.labels=role=${role}`, '--images.grace=1s'] })));
     const [surplus, chosen] = nodes;
@@ -178,7 +180,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     assert.ok(await hasReplica(surplus, image));
   });
 
-  test('directly after its start, a member keeps a configuration that its keys lack', async (t) => {
+  test('directly after its start, a member keeps a configuration that its keys lack', { skip: lacking('sqlite3') }, async (t) => {
     const [node] = await startMembers(t, 'a');
     const isHeld = async (name) => (await node.api('GET', '/tags')).items.some((tag) => tag.name.startsWith(`config:${name}:`));
     await configHelpers(t).put(node, 'app', { a: '1' });
@@ -206,7 +208,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     assert.deepEqual((await host.api('GET', '/tags')).items, items);
   });
 
-  test('a preloaded copy keeps its tag until it has that of the current version', async (t) => {
+  test('a preloaded copy keeps its tag until it has that of the current version', { skip: lacking('sqlite3') }, async (t) => {
     const { member, host } = await startRollout(t);
     await member.addImage('os:1');
     await member.api('PATCH', '/images/os/stable/rollout', { json: { preload: '1' } });

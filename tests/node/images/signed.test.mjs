@@ -1,7 +1,7 @@
 // Signed versions: publishing them, and what a host with trust.publishers serves.
 
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
@@ -11,6 +11,7 @@ import { describe, test } from 'node:test';
 import { code, lines } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { cannotMount, MountPoint } from '../lib/mount.mjs';
 import { NbdClient, REP, startWithNbd } from '../lib/nbd.mjs';
 import { digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
@@ -21,7 +22,7 @@ import { hasReplica, untilValuesStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.3.0');
-const noQemu = spawnSync('qemu-img', ['--version']).status !== 0 && 'qemu-utils is not installed';
+const noQemu = lacking('qemu-img');
 const EARLIER = '2001-01-01T00:00:00.000Z';
 
 const trusting = (...entries) => entries.map((entry) => `--trust.publishers=${entry}`);
@@ -129,7 +130,8 @@ describe('signed versions', { concurrency: 3 }, () => {
     assert.deepEqual(await host.api('GET', '/images/debian/2/disk'), second.bytes);
   });
 
-  test('switching trust on keeps the data, and signing, rotating and revoking take effect', async (t) => {
+  test('switching trust on keeps the data, and signing, rotating and revoking take effect',
+    { skip: lacking('sqlite3') }, async (t) => {
     const [ci, next] = [newPublisher(t), newPublisher(t, 'next')];
     const dir = tempDir(t);
     let node;
@@ -410,7 +412,7 @@ describe('signed versions', { concurrency: 3 }, () => {
     assert.match(JSON.stringify(failed.body), /does not have the requested hash/);
   });
 
-  test('a node of 0.3.0 carries signatures, and is not asked to store one', { skip: old.skip }, async (t) => {
+  test('a node of 0.3.0 carries signatures, and is not asked to store one', { skip: old.skip || lacking('sqlite3') }, async (t) => {
     const ci = newPublisher(t);
     const [publisher, released, host] =
       await startWithSecret(t, 'publisher', { program: old.firnd }, { args: trusting(ci.entry()) });

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 
 import { admit, startNode, startWithSecret } from '../lib/cluster.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
@@ -36,7 +37,7 @@ const hasReplica = async (node, image) =>
 
 const isAbout = (allocated, data) => allocated >= data && allocated <= data + MIB;
 
-test('a member that is too full for a dense image takes a larger sparse one', async (t) => {
+test('a member that is too full for a dense image takes a larger sparse one', { skip: lacking('sqlite3') }, async (t) => {
   const [a, b] = await Promise.all([['--node.name=a', QUOTA], ['--node.name=b']]
     .map((args) => startNode(t, { discovery: ['exchange'], args })));
   await a.succeed(['cluster', 'new']);
@@ -78,7 +79,7 @@ test('a member that is too full for a dense image takes a larger sparse one', as
   assert.ok(done.bytes_wire < DATA / 4, JSON.stringify(done));
 });
 
-test('a neighbour counts the data of a replica against its limit, also after a restart',
+test('a neighbour counts the data of a replica against its limit, also after a restart', { skip: lacking('sqlite3') },
   async (t) => {
     const [a, b] = await Promise.all([[QUOTA], []]
       .map((args) => startNode(t, { discovery: ['exchange'], args })));

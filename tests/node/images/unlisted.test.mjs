@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 
 import { formCluster, startNode } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { hasFile, hasReplica } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -41,7 +42,7 @@ describe('unlisted images', { concurrency: true }, () => {
     assert.doesNotMatch((await host.succeed(['cluster', 'join', invitation])).err, /os:/);
   });
 
-  test('a full member adds the image of a consumer', async (t) => {
+  test('a full member adds the image of a consumer', { skip: lacking('sqlite3') }, async (t) => {
     const [member, host] = await startPair(t);
     const [added, freed] = [await host.addImage('os:1'), await host.addImage('os:2')];
     const { err } = await host.succeed(['cluster', 'join', await member.quiet('cluster', 'invite', '--consumer')]);

@@ -11,6 +11,7 @@ import { describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { formCluster, startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { hasReplica, holdersOf, sql, stateOf } from '../lib/stored.mjs';
@@ -114,7 +115,7 @@ describe('images in use', { concurrency: 4 }, () => {
         ['images', 'keep', 'base', '--last', '1', '-q'])).err));
   });
 
-  test('eviction and prune skip content in use, even a part of a deleted version', async (t) => {
+  test('eviction and prune skip content in use, even a part of a deleted version', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startWithSecret(t, {}, { args: ['--store.quota=12MiB'] });
     await a.connect(b.peer);
     const [used, unused] = [await a.addImage('base:1', 2 << 20), await a.addImage('other:1', 4 << 20)];
@@ -138,7 +139,7 @@ describe('images in use', { concurrency: 4 }, () => {
     assert.equal(await stateOf(b, used.hash), 'partial');
   });
 
-  test('a quota that holds one version suffices for updates, and is never exceeded', async (t) => {
+  test('a quota that holds one version suffices for updates, and is never exceeded', { skip: lacking('sqlite3') }, async (t) => {
     const MIB = 1 << 20;
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b', ['--store.quota=6MiB'])]);
     const images = [];
@@ -245,7 +246,7 @@ describe('images in use', { concurrency: 4 }, () => {
     assert.equal((await b.api('GET', '/images')).items.length, 2);
   });
 
-  test('auto: a user gets its version and the next, and releases both when unused', async (t) => {
+  test('auto: a user gets its version and the next, and releases both when unused', { skip: lacking('sqlite3') }, async (t) => {
     // The ranking prefers the node with far more space.
     const [a, b, c] = await formLab([['a', '1000TiB'], ['b', '1GiB'], ['c', '1GiB']].map(([name, quota]) =>
       startNode(t, name, ['--images.grace=1s', `--store.quota=${quota}`,
@@ -278,7 +279,7 @@ describe('images in use', { concurrency: 4 }, () => {
       assert.equal((await a.cli(['images', 'copies', 'base', ...args])).code, code.usage);
   });
 
-  test('auto: a released node keeps its replica, and other nodes do not wait for it', { skip: old.skip },
+  test('auto: a released node keeps its replica, and other nodes do not wait for it', { skip: old.skip || lacking('sqlite3') },
     async (t) => {
       const cluster = randomUUID();
       const start = (name, options) =>

@@ -13,6 +13,7 @@ import { setTimeout as pass } from 'node:timers/promises';
 import { writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { expected, Guest, guestMissing, scatter } from '../lib/guest.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { isBenchmark, record } from '../lib/speed.mjs';
@@ -83,7 +84,7 @@ test('the first guest reads its disk over a slow link', { skip }, async (t) => {
   await bootThere(t, await site(t, here.disk), here, 'first guest');
 });
 
-test('the next guest boots with the boot profile of the first', { skip }, async (t) => {
+test('the next guest boots with the boot profile of the first', { skip: skip || lacking('sqlite3') }, async (t) => {
   const here = makeDisk(t);
   const there = await site(t, here.disk);
   const { provider, host, boot } = there;

@@ -12,9 +12,11 @@ import { Contract } from '../lib/contract.mjs';
 import { DISK_CHOICES, packFiles } from '../lib/disk_choices.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { untilClean } from '../lib/imports.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { digest, failure, file, imported, startImporter, startOrigin } from '../lib/origin.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 
+const skip = lacking('qemu-img', 'zip', 'lz4', 'xz', 'cpio');
 const scope = fileScope();
 const disk = Buffer.concat([Buffer.alloc(8192), randomBytes(100_000), Buffer.alloc(MIB)], MIB);
 let cwd, origin, node, versions = 0;
@@ -50,6 +52,7 @@ function lzip(bytes) {
 }
 
 before(async () => {
+  if (skip) return;
   cwd = tempDir(scope);
   [origin, node] = await Promise.all([startOrigin(scope),
     startImporter(scope, '127.0.0.1', { args: ['--import.max_size=8MiB'] })]);
@@ -61,7 +64,7 @@ before(async () => {
     tar cf vm.ova vm.ovf vm.vmdk seed.iso; tar cf two.tar ./disk.raw data.img; zip -q disk.zip README disk.raw`);
 });
 
-test('the only disk is extracted, whatever the archive and the compression', async () => {
+test('the only disk is extracted, whatever the archive and the compression', { skip }, async () => {
   sh(`tar czSf gce.tar.gz --format=oldgnu disk.raw; tar cSf pax.tar --format=pax ._disk.raw disk.raw
     tar cf v7.tar --format=v7 README disk.raw; tar cf nameless.tar dense; lz4 -q pax.tar pax.tar.lz4
     lz4 -q disk.raw disk.lz4; xz -0k --format=lzma v7.tar; gzip <disk.raw | xz -0 >twice.xz
@@ -83,7 +86,7 @@ test('the only disk is extracted, whatever the archive and the compression', asy
   await assertAdds(disk, urlOf('inner.zip'), '--member', 'dïsk.img.xz');
 });
 
-test('an OVA, a Vagrant box and a VHD are converted', async () => {
+test('an OVA, a Vagrant box and a VHD are converted', { skip }, async () => {
   sh(`qemu-img convert -O qcow2 disk.raw box.img; echo {} >metadata.json; tar czf vm.box metadata.json box.img
     qemu-img convert -O vpc -o force_size disk.raw dynamic.vhd; head -c -512 dynamic.vhd >cut.vhd
     qemu-img convert -O vpc -o force_size,subformat=fixed disk.raw fixed.vhd
@@ -100,7 +103,7 @@ test('an OVA, a Vagrant box and a VHD are converted', async () => {
   await assertRefuses(/has a parent disk/, urlOf('child.vhd'), '--convert', 'raw');
 });
 
-test('an archive with several disks is kept, unless a conversion needs one of them', async () => {
+test('an archive with several disks is kept, unless a conversion needs one of them', { skip }, async () => {
   sh('gzip -k two.tar');
   const disks = /2 disks; choose one with --member: "disk.raw", "data.img"/;
   for (const source of [urlOf('two.tar.gz'), 'two.tar.gz']) {
@@ -111,7 +114,7 @@ test('an archive with several disks is kept, unless a conversion needs one of th
   }
 });
 
-test('the files that an extraction drops are named', async () => {
+test('the files that an extraction drops are named', { skip }, async () => {
   sh(`cp data.img vmlinux; tar czf micro.tar.gz vmlinux seed.iso disk.raw; tar cf inner.ova vm.ovf disk.raw
     zip -q outer.zip README inner.ova; mkdir many; for i in $(seq 90); do echo $i >many/file-$i; done
     tar cf many.tar disk.raw many`);
@@ -134,7 +137,7 @@ test('the files that an extraction drops are named', async () => {
   assert.equal((await assertAdds(disk, urlOf('disk.raw'))).image.origin.note, undefined);
 });
 
-test('the choice of a disk is frozen, and the chosen file is named', async (t) => {
+test('the choice of a disk is frozen, and the chosen file is named', { skip }, async (t) => {
   for (const [chosen, files] of DISK_CHOICES) {
     for (const order of files.length > 1 ? [files, files.toReversed()] : [files]) {
       const dir = tempDir(t);
@@ -147,7 +150,7 @@ test('the choice of a disk is frozen, and the chosen file is named', async (t) =
   }
 });
 
-test('a seed, a kernel or a boot partition is not taken for the disk', async () => {
+test('a seed, a kernel or a boot partition is not taken for the disk', { skip }, async () => {
   sh(`cp disk.raw rootfs.ext4; cp disk.raw rootfs; for name in initrd.img vmlinuz seed.img boot.img; do cp data.img $name; done
     tar cf fs.tar vmlinuz initrd.img seed.iso seed.img rootfs.ext4
     tar cf seeded.tar seed.iso rootfs; tar cf parts.tar boot.img rootfs.ext4`);
@@ -155,7 +158,7 @@ test('a seed, a kernel or a boot partition is not taken for the disk', async () 
   for (const name of ['seeded.tar', 'parts.tar']) assert.match((await assertAdds(read(name), urlOf(name))).err, /Warning/);
 });
 
-test('--member chooses among several disks', async () => {
+test('--member chooses among several disks', { skip }, async () => {
   const url = urlOf('two.tar');
   await assertRefuses(/no file "nope"; its disks are "disk.raw"/, url, '--member', 'nope');
   await assertRefuses(/--member needs a tar/, urlOf('disk.raw'), '--member', 'disk.raw');
@@ -171,7 +174,7 @@ test('--member chooses among several disks', async () => {
   await assertAdds(disk, urlOf('two.zip'), '--member', 'disk.raw');
 });
 
-test('a plain file stays an archive unless a member is named', async () => {
+test('a plain file stays an archive unless a member is named', { skip }, async () => {
   const [url, checksum] = [urlOf('disk.zip'), digest(read('disk.zip'))];
   assert.deepEqual(await imported(node, { url, unpack: true, checksum }), read('disk.zip'));
   await assertAdds(disk, url, '--checksum', checksum);
@@ -183,7 +186,7 @@ test('a plain file stays an archive unless a member is named', async () => {
   assert.match(await failure(node, { url, member: 'README', unpack: false }), /only when the file is unpacked/);
 });
 
-test('an archive that is kept is never called a raw disk', async () => {
+test('an archive that is kept is never called a raw disk', { skip }, async () => {
   sh(`mkdir -p root/etc root/boot; cp disk.raw root/boot/efi.img; cp README root/etc/issue
     tar cf root.tar -C root boot etc; gzip -k root.tar; tar cf texts.tar README; lz4 -q disk.raw kept.lz4`);
   for (const [kind, expected, ...args] of [['tar', 'root.tar', urlOf('root.tar.gz')],
@@ -198,7 +201,7 @@ test('an archive that is kept is never called a raw disk', async () => {
   await assertRefuses(/no disk was found/, urlOf('root.tar'), '--convert', 'raw');
 });
 
-test('a damaged, encrypted or excessive archive publishes nothing', async () => {
+test('a damaged, encrypted or excessive archive publishes nothing', { skip }, async () => {
   sh(`tar cf - dense | head -c 500000 >cut.tar; tar cf - README dense | head -c 50000 >cut-later.tar
     head -c 50000 disk.zip >cut.zip; lz4 <disk.raw | head -c 50000 >cut.lz4; zip -q0 flipped.zip disk.raw
     zip -q -P secret locked.zip disk.raw; truncate -s 1T huge.raw; tar cSf huge.tar huge.raw

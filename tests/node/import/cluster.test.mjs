@@ -9,6 +9,7 @@ import { noise, writeFiles } from '../lib/content.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilEnded, untilPhase, untilTransfer, xz,
 } from '../lib/imports.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { callKey, leaderOf } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -27,7 +28,7 @@ async function completed(nodes, started) {
 const untilDownloading = (node, { id }) =>
   untilTransfer(node, id, 'bytes arrive', (transfer) => transfer.bytes_done > 0);
 
-test('five nodes share the download of an image', { skip: noNginx }, async (t) => {
+test('five nodes share the download of an image', { skip: noNginx || lacking('xz') }, async (t) => {
   const [nginx, nodes] = await Promise.all([startNginx(t, { rate: 20_000 }),
     startCluster(t, 5, { options: { args: [LISTED, '--import.lease=10m'] } })]);
   const data = noise(4_000_000);

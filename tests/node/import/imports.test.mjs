@@ -14,11 +14,12 @@ import { Firnd } from '../lib/firnd.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilClean, untilEnded, untilTransfer, xz,
 } from '../lib/imports.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { assertLeavesNothing } from '../lib/origin.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const options = { skip: noNginx };
+const options = { skip: noNginx || lacking('xz') };
 const scope = fileScope();
 const contract = new Contract();
 const disk = Buffer.concat([noise(100_000), Buffer.alloc(1 << 20)]);
@@ -30,7 +31,7 @@ const imports = async (at, result) => Number(new RegExp(
   `^firn_imports_total\\{result="${result}"\\} (\\d+)$`, 'm').exec((await at.call('GET', '/metrics')).body)[1]);
 
 before(async () => {
-  if (noNginx) return;
+  if (options.skip) return;
   [nginx, node] = await Promise.all([startNginx(scope), Firnd.start(scope, { args: [LISTED] })]);
   packed = xz(disk);
 });
@@ -303,7 +304,7 @@ test('no message shows the password in the URL of a node', options, async () => 
   }
 });
 
-test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
+test('the dashboard names an import and its error', { skip: options.skip || missing }, async (t) => {
   const running = await startImport(node, 'page/1', { url: nginx.put('page', noise(8_000_000)), max_bps: 1000 });
   const failed = await untilEnded(node, await startImport(node, undefined, { url: nginx.url('absent.iso') }));
   const page = await openPage(await (await openBrowser(t)).newContext(), node.url('/#/transfers'));

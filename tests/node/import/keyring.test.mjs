@@ -12,11 +12,12 @@ import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { LISTED, startImport, untilEnded, untilTransfer } from '../lib/imports.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { digest, file, inOrder, startOrigin } from '../lib/origin.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const skip = ['gpg', 'gpgv'].some((name) => spawnSync(name, ['--version']).error) && 'needs gpg and gpgv';
+const skip = lacking('gpg', 'gpg-agent', 'gpgv');
 const scope = fileScope();
 const home = tempDir(scope);
 const PAST = '--faked-system-time=20200101T000000!';

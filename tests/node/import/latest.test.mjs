@@ -10,6 +10,7 @@ import { code, firn, program } from '../lib/cli.mjs';
 import { startCluster } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { LISTED, sum } from '../lib/imports.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { compress, digest, file, startOrigin } from '../lib/origin.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
@@ -65,7 +66,7 @@ function vendorOf(name, { hasSums = false, hasEtag = false, more = [] } = {}) {
   return vendor;
 }
 
-test('--if-changed compares the content if the origin has no ETag and no sums file', async () => {
+test('--if-changed compares the content if the origin has no ETag and no sums file', { skip: lacking('jq') }, async () => {
   const vendor = vendorOf('plain');
   const add = (version, ...more) => a.succeed(['images', 'add', '--if-changed', `plain:${version}`, vendor.url, ...more]);
   vendor.release(disks[0]);
@@ -89,7 +90,7 @@ test('--if-changed compares the content if the origin has no ETag and no sums fi
   assert.match(refused.err, /plain:2 is not a dated version/);
 });
 
-test('--sign also signs the promotion', async () => {
+test('--sign also signs the promotion', { skip: lacking('jq') }, async () => {
   const vendor = vendorOf('signed', { more: ['--sign', ci.file] });
   vendor.release(disks[0]);
   await vendor.succeed();
@@ -97,7 +98,7 @@ test('--sign also signs the promotion', async () => {
 });
 
 for (const [name, kind] of [['sums', { hasSums: true }], ['etag', { hasEtag: true }]]) {
-  test(`each change becomes one dated version, and three versions remain (${name})`, async () => {
+  test(`each change becomes one dated version, and three versions remain (${name})`, { skip: lacking('jq') }, async () => {
     const vendor = vendorOf(name, kind);
     vendor.release(disks[0]);
     await vendor.succeed();
@@ -118,7 +119,7 @@ for (const [name, kind] of [['sums', { hasSums: true }], ['etag', { hasEtag: tru
   });
 }
 
-test('a failed or killed run is completed later, and a rollback lasts until the next change', async () => {
+test('a failed or killed run is completed later, and a rollback lasts until the next change', { skip: lacking('jq') }, async () => {
   const vendor = vendorOf('faults', { hasSums: true });
   vendor.release(disks[0]);
   await vendor.succeed();
@@ -147,7 +148,7 @@ test('a failed or killed run is completed later, and a rollback lasts until the 
   await vendor.lists('20260314.1 20260315.1 20260316.1=stable');
 });
 
-test('two nodes that run at once add one version, also with the documented token', async () => {
+test('two nodes that run at once add one version, also with the documented token', { skip: lacking('jq') }, async () => {
   const vendor = vendorOf('debian', { hasEtag: true });
   const FIRN_TOKEN = await b.quiet('token', 'new', 'timer', '--scope', 'import', '--rule',
     'images:write=debian,docs:write=import-latest/debian,docs:write=locks/import-latest/debian');
@@ -160,7 +161,7 @@ test('two nodes that run at once add one version, also with the documented token
 });
 
 test('systemd accepts the service and its timer',
-  { skip: spawnSync('systemd-analyze', ['--version']).status !== 0 && 'systemd-analyze is not installed' }, (t) => {
+  { skip: lacking('systemd-analyze') }, (t) => {
     const dir = tempDir(t);
     const units = ['service', 'timer'].map((type) => {
       const copy = join(dir, `firn-import-latest@debian.${type}`);

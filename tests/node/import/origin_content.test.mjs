@@ -8,6 +8,7 @@ import { test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { MIB } from '../lib/disk_image.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { assertLeavesNothing, compress, digest, failure, file, imported, startImporter, startOrigin }
   from '../lib/origin.mjs';
 import { scoped, tempDir } from '../lib/scope.mjs';
@@ -15,7 +16,7 @@ import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
 
 const TOOLS = ['gzip', 'xz', 'zstd', 'bzip2'];
-const noQemu = spawnSync('qemu-img', ['--version']).status !== 0 && 'qemu-img is not installed';
+const noQemu = lacking('qemu-img');
 const disk = () => Buffer.concat([randomBytes(300 * 1024), Buffer.alloc(2 * MIB), randomBytes(1024),
   Buffer.alloc(MIB)]);
 
@@ -41,7 +42,7 @@ function overlay(t) {
   return readFileSync(top);
 }
 
-test('each format is unpacked into a sparse blob, also from several streams', async (t) => {
+test('each format is unpacked into a sparse blob, also from several streams', { skip: lacking('xz', 'zstd', 'bzip2') }, async (t) => {
   const { origin, node, serve } = await start(t);
   for (const tool of TOOLS) {
     const raw = disk();
@@ -65,7 +66,8 @@ test('each format is unpacked into a sparse blob, also from several streams', as
   assert.deepEqual(await imported(node, { url: origin.serve('/page.html', file(page)) }), page);
 });
 
-test('a wrong checksum, a bad stream and an error page each fail and leave nothing', async (t) => {
+test('a wrong checksum, a bad stream and an error page each fail and leave nothing',
+  { skip: lacking('xz', 'zstd', 'bzip2') }, async (t) => {
   const { origin, node, serve } = await start(t);
   const raw = disk();
   const url = origin.serve('/disk', file(raw));
@@ -99,7 +101,8 @@ test('a wrong checksum, a bad stream and an error page each fail and leave nothi
   await assertLeavesNothing(node);
 });
 
-test('the download, the unpacked size and the memory of a decoder are limited', async (t) => {
+test('the download, the unpacked size and the memory of a decoder are limited',
+  { skip: lacking('xz', 'zstd', 'bzip2') }, async (t) => {
   const { origin, node, serve } = await start(t, { args: ['--import.max_size=2MiB'] });
   const large = Buffer.alloc(2 * MIB + 1);
   const chunked = origin.serve('/chunked', (req, res) => res.write(large));
@@ -140,7 +143,7 @@ test('an import that fills the disk fails and leaves nothing', (t) => scoped(asy
   assert.ok(raw.equals(await imported(node, { url: serve(raw) })));
 }));
 
-test('qemu-img converts an image, but never one that refers to another file', { skip: noQemu }, async (t) => {
+test('qemu-img converts an image, but never one that refers to another file', { skip: noQemu || lacking('xz') }, async (t) => {
   const { node, serve } = await start(t, { args: ['--import.max_size=8MiB'] });
   const raw = disk();
   const qcow2 = convert(t, raw, 'qcow2', '-c');
@@ -171,7 +174,7 @@ test('a conversion needs qemu-img, which ends with its import and with the node'
   }
 });
 
-test('firn add and firn images add unpack and convert local files', { skip: noQemu }, async (t) => {
+test('firn add and firn images add unpack and convert local files', { skip: noQemu || lacking('xz', 'zstd') }, async (t) => {
   const { node } = await start(t);
   const cwd = tempDir(t);
   node.cliOptions = { cwd, env: { TMPDIR: cwd } };

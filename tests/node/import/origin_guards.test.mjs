@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
+import { lacking } from '../lib/installed.mjs';
 import { HOST, noHost, setPassword } from '../lib/login.mjs';
 import { certificate, digest, failure, file, imported, redirect, startImporter, startOrigin } from '../lib/origin.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -114,7 +115,7 @@ test('only http and https are used, and redirects end', async (t) => {
 });
 
 /** Writes a self-signed certificate to `dir`/`name`, and returns the options of startOrigin(). */
-test('https needs a trusted certificate, and a step down to http needs a checksum', async (t) => {
+test('https needs a trusted certificate, and a step down to http needs a checksum', { skip: lacking('openssl') }, async (t) => {
   const dir = tempDir(t);
   const trusted = await startOrigin(t, certificate(dir, 'trusted'));
   const unknown = await startOrigin(t, certificate(dir, 'unknown'));
@@ -130,7 +131,7 @@ test('https needs a trusted certificate, and a step down to http needs a checksu
 });
 
 test('the node and the client find the CA certificates of each distribution',
-  { skip: spawnSync('unshare', ['-m', 'true']).status !== 0 && 'mount namespaces need root' }, async (t) => {
+  { skip: spawnSync('unshare', ['-m', 'true']).status !== 0 && 'mount namespaces need root' || lacking('openssl') }, async (t) => {
     const [dir, etc] = [tempDir(t), tempDir(t)];
     const origin = await startOrigin(t, certificate(dir, 'ca'));
     const url = origin.serve('/a', file(content));

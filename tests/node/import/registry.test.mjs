@@ -2,7 +2,7 @@
 // test for tokens, redirects and faults.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -12,6 +12,7 @@ import { code } from '../lib/cli.mjs';
 import { startCluster } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { LISTED, startImport, sum, untilEnded, untilPhase, untilTransfer } from '../lib/imports.mjs';
+import { lacking } from '../lib/installed.mjs';
 import {
   assertLeavesNothing, certificate, compress, contentOf, file, inOrder, redirect, startImporter, startOrigin,
 } from '../lib/origin.mjs';
@@ -112,10 +113,9 @@ function publish(origin, top, wrap = (handler) => handler) {
   return `${origin.url.startsWith('https') ? 'oci' : 'oci+http'}://${origin.address}/vm:1`;
 }
 
-const skip = !['docker-registry', 'skopeo'].every((it) => existsSync(`/usr/bin/${it}`)) &&
-  'needs docker-registry and skopeo';
+const skip = lacking('docker-registry', 'skopeo');
 
-test('disks are imported from docker-registry', { skip }, async (t) => {
+test('disks are imported from docker-registry', { skip: skip || lacking('openssl') }, async (t) => {
   const { address, ca, push } = await startRegistry(t);
   const node = await startImporter(t, address, { env: { SSL_CERT_FILE: ca } });
   const at = (name) => `oci://me:s3cret@${address}/${name}`;
@@ -148,7 +148,7 @@ test('disks are imported from docker-registry', { skip }, async (t) => {
     assert.deepEqual(await bytesOf('fedora:41.1', at('vms/fedora:41')), moved);
   });
 
-  await t.test('an artifact', async () => {
+  await t.test('an artifact', { skip: lacking('zstd') }, async () => {
     await push('app:1', artifact({ 'notes.txt': Buffer.from('notes'), 'app.raw.zst': compress('zstd', packed) }));
     assert.deepEqual(await bytesOf(`oci://${address}/app:1`, '--header', `Authorization: ${BASIC}`), packed);
   });
@@ -162,7 +162,7 @@ test('disks are imported from docker-registry', { skip }, async (t) => {
   });
 });
 
-test('a registry of the test', async (t) => {
+test('a registry of the test', { skip: lacking('openssl') }, async (t) => {
   const dir = tempDir(t);
   const tls = certificate(dir, 'ca');
   const [secure, tokens, plain, unlisted] = await Promise.all([tls, tls, {}, tls].map((it) => startOrigin(t, it)));

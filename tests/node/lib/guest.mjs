@@ -6,24 +6,18 @@
 //     expected(path, reads)       the checksums, from the disk's file
 //     Guest.start(scope, { ... }) starts qemu; `ended` is its result
 
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { accessSync, closeSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { lacking } from './installed.mjs';
 import { guard } from './scope.mjs';
 
-const PROGRAMS = ['qemu-system-x86_64', 'qemu-img'];
-
 export function guestMissing() {
-  for (const program of PROGRAMS) {
-    try {
-      execFileSync(program, ['--version'], { stdio: 'ignore' });
-    } catch {
-      return `not installed: ${program}`;
-    }
-  }
+  const reason = lacking('qemu-system-x86_64', 'qemu-img');
+  if (reason) return reason;
   try {
     accessSync(join(process.env.GUEST ?? '', 'initrd'));
     return false;

@@ -13,6 +13,7 @@
 import { execFile } from 'node:child_process';
 import { basename, dirname } from 'node:path';
 
+import { lacking, lackingPythonModule, lackingQemuHttp } from './installed.mjs';
 import { STEP_MS } from './wait.mjs';
 
 const run = (program, ...args) => new Promise((resolve) => {
@@ -36,6 +37,9 @@ def call(method, headers={}, **more):
     r = requests.request(method, o["url"], headers={"Authorization": "Bearer " + o["token"], **headers}, verify=False, **more)
     return r if r.ok else sys.exit(f"{r.status_code} {r.text}")
 ${code}`, JSON.stringify(options));
+
+/** The reason to skip a test of all clients, or false. */
+export const clientsMissing = lacking('wget', 'aria2c', 'rclone') || lackingQemuHttp() || lackingPythonModule('requests');
 
 export const CLIENTS = {
   curl: {

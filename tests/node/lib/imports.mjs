@@ -2,16 +2,17 @@
 
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { lacking } from './installed.mjs';
 import { runNginx } from './nginx.mjs';
 import { tempDir } from './scope.mjs';
 import { freePort } from './server.mjs';
 import { until } from './wait.mjs';
 
 export const LISTED = '--import.allowed_hosts=127.0.0.1';
-export const noNginx = !existsSync('/usr/sbin/nginx') && 'needs nginx';
+export const noNginx = lacking('/usr/sbin/nginx');
 
 export const sum = (bytes, type = 'sha256') =>
   `${type}:${createHash(type).update(bytes).digest('hex')}`;

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { join } from '../lib/cables.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lackingPythonModule } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
@@ -48,7 +49,7 @@ async function move(ns, ip) {
 const sourceOf = async (node) =>
   (await node.api('GET', '/discovery')).sources.find((s) => s.name === 'dht');
 
-test('nodes find each other through the DHT', { skip: netnsMissing() }, async (t) => {
+test('nodes find each other through the DHT', { skip: netnsMissing() || lackingPythonModule('libtorrent') }, async (t) => {
   const [dhtHost, hostA, hostB, hostC] = await Netns.lan(t, 4);
   const dht = await startDht(dhtHost);
   const start = (ns, entry, args = []) => Firnd.start(t, { ns, cluster: '',

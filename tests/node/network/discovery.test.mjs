@@ -6,6 +6,7 @@ import { test } from 'node:test';
 
 import { DnsServer } from '../lib/dns.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035, Iroh1 } from '../lib/iroh.mjs';
 import { LanPeer } from '../lib/iroh_mdns.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
@@ -42,7 +43,7 @@ test('two nodes on one network find each other with nothing configured',
           .some(({ source }) => source === 'mdns'));
     }
 
-    await t.test('avahi-browse sees both', async () => {
+    await t.test('avahi-browse sees both', { skip: lacking('avahi-browse') }, async () => {
       for (const ns of [na, nb]) {
         await until('both are in the list', async () => {
           const seen = await browse(ns);
@@ -61,7 +62,7 @@ test('two nodes on one network find each other with nothing configured',
         assert.equal((await b.call('GET', '/readyz')).status, 200);
       });
 
-    await t.test('with a new avahi-daemon it is found again', async () => {
+    await t.test('with a new avahi-daemon it is found again', { skip: lacking('avahi-browse') }, async () => {
       await nb.startAvahi();
       await until('its entry is back', async () => {
         const { sources } = await a.api('GET', '/discovery');
@@ -72,7 +73,7 @@ test('two nodes on one network find each other with nothing configured',
       await untilMet(a, b);
     });
 
-    await t.test('a node that stops takes its entry back', async () => {
+    await t.test('a node that stops takes its entry back', { skip: lacking('avahi-browse') }, async () => {
       await b.stop();
       await until('nobody sees it any more', async () => {
         const { sources } = await a.api('GET', '/discovery');

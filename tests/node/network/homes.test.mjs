@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { pathOf, stopWithGoodbye } from '../lib/cables.mjs';
 import { admit, startNode, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Internet } from '../lib/internet.mjs';
 import { IrohRelay } from '../lib/iroh_relay.mjs';
 import { readBlobTicket, unbase32, writeBlobTicket } from '../lib/iroh_wire.mjs';
@@ -16,7 +17,7 @@ import { netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const needs = { skip: netnsMissing({ nft: true, tcpdump: true }) };
+const needs = { skip: netnsMissing({ nft: true, tcpdump: true }) || lacking('openssl', 'b3sum') };
 
 /** `home(name, ...flags)` starts a node behind a NAT router of its own. */
 async function createLab(t) {

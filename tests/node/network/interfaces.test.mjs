@@ -5,12 +5,14 @@ import { test } from 'node:test';
 
 import { checkSpeed, guestOn, shell } from '../lib/cards.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { until } from '../lib/wait.mjs';
 
 const skip = netnsMissing();
 
-test('a device on a bridge has the speed of the card, whatever its name and the guests', { skip }, (t) => checkSpeed(t, {
+test('a device on a bridge has the speed of the card, whatever its name and the guests',
+  { skip: skip || lacking('ethtool') }, (t) => checkSpeed(t, {
   device: 'br-mgmt',
   setup: `ip link add vmbr0 address 06\${MAC#02} up type bridge; ip link set eno1 master vmbr0 up; ${guestOn('vmbr0')}
     ip link add br-mgmt link vmbr0 address $MAC up type macvlan`,

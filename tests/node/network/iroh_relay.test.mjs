@@ -13,6 +13,7 @@ import { test } from 'node:test';
 
 import { sha256, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Internet } from '../lib/internet.mjs';
 import { IrohFiles } from '../lib/iroh.mjs';
 import { IrohRelay } from '../lib/iroh_relay.mjs';
@@ -55,7 +56,7 @@ async function startProxy(t, relay) {
 }
 
 test('without UDP, Firn and stock iroh 1.x exchange files across restarts of the relay',
-  { skip: netnsMissing({ nft: true }) }, async (t) => {
+  { skip: netnsMissing({ nft: true }) || lacking('openssl', 'b3sum') }, async (t) => {
     const internet = await Internet.create(t);
     const relay = await IrohRelay.start(t, internet.servers);
     const stock = await IrohFiles.start(t, { ns: await internet.host('a'), relay: relay.url });
@@ -79,7 +80,7 @@ test('without UDP, Firn and stock iroh 1.x exchange files across restarts of the
     assert.deepEqual({ cuts, violations }, { cuts: 2, violations: [] });
   });
 
-test('only the home relay receives the token, and may have a local address', async (t) => {
+test('only the home relay receives the token, and may have a local address', { skip: lacking('openssl', 'b3sum') }, async (t) => {
   const home = await IrohRelay.start(t, { token: 'right-token', version: 'iroh-relay-v1' });
   const other = await IrohRelay.start(t, { names: 'DNS:relay.test,IP:127.0.0.1' });
   const proxy = await startProxy(t, other);
@@ -129,7 +130,7 @@ test('--check-config rejects a login in the URL, and a token of two lines', (t) 
   }
 });
 
-test('a relay with an unknown authority gets no request', async (t) => {
+test('a relay with an unknown authority gets no request', { skip: lacking('openssl', 'b3sum') }, async (t) => {
   const relay = await IrohRelay.start(t);
   const node = await startNode(t, relay.tlsUrl);
   await node.untilLogged(/iroh relay: the TLS certificate of 127.0.0.1/);

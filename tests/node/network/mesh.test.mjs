@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { assertSameFile, noise, writeRandom } from '../lib/content.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { record, timed } from '../lib/speed.mjs';
@@ -140,7 +141,7 @@ test('a killed peer leaves `connected`', async (t) => {
 });
 
 test('30 s without a packet, and it recovers by itself',
-  { skip, timeout: 120_000 }, async (t) => {
+  { skip: skip || lacking('nft'), timeout: 120_000 }, async (t) => {
     const [na, nb] = await Netns.pair(t);
     const a = await Firnd.start(t, { ns: na });
     const b = await Firnd.start(t, { ns: nb });
@@ -199,7 +200,7 @@ test('a peer moves to another address in the middle of a transfer',
   });
 
 test('delay and loss on one of two links show, and the score knows',
-  { skip, timeout: 180_000 }, async (t) => {
+  { skip: skip || lacking('nft'), timeout: 180_000 }, async (t) => {
     const center = await Netns.create(t, 'center');
     const good = await Netns.create(t, 'good');
     const bad = await Netns.create(t, 'bad');

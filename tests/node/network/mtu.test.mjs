@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { noise } from '../lib/content.mjs';
 import { arrives, FirnDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -30,7 +31,7 @@ for (const [where, shrink, skip] of [
   ['at the nodes', shrinkLink, netnsMissing()],
   ['further away', dropLarge, netnsMissing({ nft: true })],
 ]) {
-  test(`transfers and documents go on when the MTU falls ${where}`, { skip },
+  test(`transfers and documents go on when the MTU falls ${where}`, { skip: skip || lacking('sqlite3') },
     (t) => checkFall(t, shrink));
 }
 

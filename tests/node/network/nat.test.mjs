@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -57,7 +58,7 @@ zone:
   };
 }
 
-test('a node that publishes its addresses in the DNS is found by its id', { skip }, async (t) => {
+test('a node that publishes its addresses in the DNS is found by its id', { skip: skip || lacking('knotd') }, async (t) => {
   const [a, b] = await Netns.pair(t);
   const keyFile = await startDns(t, b);
   const publish = (file) => ['--discovery.dns.publish=cluster.test',
@@ -117,7 +118,7 @@ allow 1024-65535 0.0.0.0/0 1024-65535
   return () => log;
 }
 
-test('a router maps a port to the node', { skip }, async (t) => {
+test('a router maps a port to the node', { skip: skip || lacking('miniupnpd') }, async (t) => {
   const [world, router, host] = [await Netns.create(t, 'world'), await Netns.create(t, 'router'),
     await Netns.create(t, 'host')];
   await router.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);

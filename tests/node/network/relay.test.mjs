@@ -10,6 +10,7 @@ import { writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { blockUdp, Internet } from '../lib/internet.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -176,7 +177,7 @@ test('a node without UDP uses an HTTPS tunnel for everything', { skip: netnsMiss
   });
 
 test('three clusters share a document although one of them has no UDP',
-  { skip: netnsMissing({ nft: true }) }, async (t) => {
+  { skip: netnsMissing({ nft: true }) || lacking('sqlite3') }, async (t) => {
     const hosts = await Netns.lan(t, 3);
     await blockUdp(hosts[1]);
     const [a, b, c] = await Promise.all(hosts.map((ns) =>

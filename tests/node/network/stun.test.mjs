@@ -12,6 +12,7 @@ import { test } from 'node:test';
 import { Child } from '../lib/child.mjs';
 import { formCluster, startNode } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Internet } from '../lib/internet.mjs';
 import { IrohRelay } from '../lib/iroh_relay.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
@@ -19,7 +20,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { serve, silentPort } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
-const skip = netnsMissing({ nft: true });
+const skip = netnsMissing({ nft: true }) || lacking('turnserver', 'openssl', 'b3sum');
 const isMeasurement = process.env.RELAY_BYTES !== undefined;
 const SIZE = Number(process.env.RELAY_BYTES ?? 8 << 20);
 

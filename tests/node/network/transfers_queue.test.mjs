@@ -8,6 +8,7 @@ import { firn, succeed } from '../lib/cli.mjs';
 import { noise, pattern } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { untilStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -106,7 +107,7 @@ test('a peer that comes back is found by the next attempt', async (t) => {
 });
 
 for (const way of ['stop', 'kill9']) {
-  test(`${way}: it goes on by itself and fetches nothing twice`, async (t) => {
+  test(`${way}: it goes on by itself and fetches nothing twice`, { skip: lacking('sqlite3') }, async (t) => {
     const [node, sender] = await pair(t);
     const [large, small] = await Promise.all([
       sender.addBytes(noise(SIZE)), sender.addBytes(pattern(5000))]);

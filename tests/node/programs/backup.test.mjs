@@ -15,6 +15,7 @@ import { formCluster, keysOf, startCluster, startNode, startNodes, untilVoters }
 import { configHelpers } from '../lib/configs.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { callKey } from '../lib/kv.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { asOwner } from '../lib/released.mjs';
@@ -205,7 +206,7 @@ test('a backup warns of writes that are only in the Raft log, and its remedies k
   await recover(await restored(t, dir));
 });
 
-test('a backup names a damaged file that it copies, until the file is repaired', async (t) => {
+test('a backup names a damaged file that it copies, until the file is repaired', { skip: lacking('sqlite3') }, async (t) => {
   const node = await startNode(t);
   const other = ['/dev/shm', '/tmp'].find((it) => existsSync(it) && statSync(it).dev !== statSync(node.dir).dev);
   if (!other) {
@@ -346,7 +347,7 @@ test('values that are replaced and blobs that go meanwhile leave no gap',
     assert.deepEqual(items, []);
   });
 
-test('a backup keeps its copy of a file that the node has lost or damaged', async (t) => {
+test('a backup keeps its copy of a file that the node has lost or damaged', { skip: lacking('sqlite3') }, async (t) => {
   const node = await startNode(t);
   const dir = join(tempDir(t), 'backup');
   const files = ['lost', 'overwritten', 'touched'].map((name) => content(name, 1_000_000));
@@ -377,7 +378,7 @@ test('a backup keeps its copy of a file that the node has lost or damaged', asyn
     assert.ok((await copy.getBytes(hash)).equals(files[i]));
 });
 
-test('a truncated or hard-linked earlier copy of a file is not taken for a complete one', async (t) => {
+test('a truncated or hard-linked earlier copy of a file is not taken for a complete one', { skip: lacking('sqlite3') }, async (t) => {
   const node = await startNode(t);
   const [linked, dir] = [join(tempDir(t), 'linked'), join(tempDir(t), 'backup')];
   const [truncated, flipped] = await Promise.all(['truncated', 'flipped'].map(async (name) =>
@@ -440,7 +441,7 @@ test('a backup keeps its copy of a small file or value that is damaged in the da
     await copy.quiet('docs', 'get', 'notes', 'key')], texts);
 });
 
-test('a backup takes no small file from a damaged earlier copy', async (t) => {
+test('a backup takes no small file from a damaged earlier copy', { skip: lacking('sqlite3') }, async (t) => {
   const node = await startNode(t);
   const dir = join(tempDir(t), 'backup');
   const texts = ['a file that nobody reads', 'a file that is verified', 'a file that the node still has'];

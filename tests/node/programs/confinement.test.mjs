@@ -1,12 +1,13 @@
 // The node under what systemd and Kubernetes impose on it.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { chmodSync, chownSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 import { Firnd, startInVain } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
@@ -21,7 +22,7 @@ function expand(name) {
 }
 
 test('the unit allows every system call that the daemon names',
-  { skip: spawnSync('systemd-analyze', ['--version']).status !== 0 && 'systemd-analyze is not installed' },
+  { skip: lacking('systemd-analyze') },
   () => {
     const blocked = new Set(expand('@known'));
     for (const [, denies, names] of read('packaging/firnd.service').matchAll(/^SystemCallFilter=(~?)(.*)$/gm))

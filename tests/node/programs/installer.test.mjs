@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
 import { succeed } from '../lib/cli.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const readPackaging = (path) => fs.readFileSync(new URL(`../../../packaging/${path}`, import.meta.url));
@@ -14,7 +15,7 @@ const INSTALLER = readPackaging('bundle/install');
 const INVITATION = `join${'a'.repeat(100)}\n`;
 const NOBODY = 65534;
 const isRoot = process.getuid() === 0;
-const asRoot = { skip: !isRoot && 'chroot needs root' };
+const asRoot = { skip: isRoot ? lacking('busybox') : 'chroot needs root' };
 
 // The files `enabled`, `active` and `status` in $STATE are the state of the units.
 const SYSTEMCTL = `#!/bin/sh

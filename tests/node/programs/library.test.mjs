@@ -14,6 +14,7 @@ import { promisify } from 'node:util';
 import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { IrohDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { guard, scoped, tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
@@ -123,7 +124,7 @@ test('a program keeps times, and checks the free space first', { skip }, async (
   }));
 });
 
-test('stock iroh downloads from a program', { skip }, async (t) => {
+test('stock iroh downloads from a program', { skip: skip || lacking('b3sum') }, async (t) => {
   const source = join(shared, 'serve.c');
   writeFileSync(source, `
 #include <firn.h>
@@ -227,7 +228,7 @@ async function makeRepository() {
 }
 
 test('FetchContent builds the library alone, which downloads from stock iroh',
-  { skip: skip || (!process.env.FETCH_CONTENT && 'takes minutes: FETCH_CONTENT=1') },
+  { skip: skip || (!process.env.FETCH_CONTENT && 'takes minutes: FETCH_CONTENT=1') || lacking('git') },
   async (t) => {
     const dir = makeProject('fetched', `include(FetchContent)
 FetchContent_Declare(firn GIT_REPOSITORY ${await makeRepository()} GIT_TAG main)

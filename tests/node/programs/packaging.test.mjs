@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const file = fileURLToPath(
@@ -54,10 +55,8 @@ test('writing the manual pages fails if a program cannot start', (t) => {
     assert.equal(spawnSync(script, [...programs, '1', tempDir(t)]).status, 1);
 });
 
-const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
-
 test('systemd finds nothing wrong with it, and it is exposed to little',
-  { skip: !hasSystemd && 'systemd-analyze is not installed' }, (t) => {
+  { skip: lacking('systemd-analyze') }, (t) => {
     const copy = join(tempDir(t), 'firnd.service');
     writeFileSync(copy,
       unit.replace(/^ExecStart=firnd/m, `ExecStart=${process.env.FIRND}`));
@@ -68,7 +67,7 @@ test('systemd finds nothing wrong with it, and it is exposed to little',
       ['security', '--offline=true', '--threshold=20', '--no-pager', copy]);
   });
 
-test('the unit of a follower is valid', { skip: !hasSystemd && 'systemd-analyze is not installed' }, (t) => {
+test('the unit of a follower is valid', { skip: lacking('systemd-analyze') }, (t) => {
   const text = readFileSync(new URL('../../../packaging/firn-follow@.service', import.meta.url), 'utf8');
   const copy = join(tempDir(t), 'firn-follow@nginx.service');
   writeFileSync(copy, text.replace(/^ExecStart=firn/m, `ExecStart=${process.env.FIRN}`));
@@ -77,7 +76,7 @@ test('the unit of a follower is valid', { skip: !hasSystemd && 'systemd-analyze 
 });
 
 test('the unit of the mount is valid, and creates no mount namespace that would hide the mount',
-  { skip: !hasSystemd && 'systemd-analyze is not installed' }, (t) => {
+  { skip: lacking('systemd-analyze') }, (t) => {
     const text = readFileSync(new URL('../../../packaging/firn-mount.service', import.meta.url), 'utf8');
     assert.doesNotMatch(text, /^(Protect|Private|DynamicUser|ProcSubset|\w+Paths=)/m);
     assert.doesNotMatch(text, /^(Requires|PartOf|BindsTo)=/m, 'the mount must outlive a restart of firnd');

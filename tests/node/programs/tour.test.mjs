@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
+import { lacking } from '../lib/installed.mjs';
 import { commandsOfPage, findUnprinted } from '../lib/manual.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -88,7 +89,7 @@ const [ONE_MACHINE, SECOND_MACHINE] = read('docs/rest.md').split('## Use a secon
 
 const skip = Object.keys(networkInterfaces()).join() !== 'lo' && 'needs the network namespace of tests/node/isolated';
 
-describe('the tour', { concurrency: true, skip }, () => {
+describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
   test('of README.md works without avahi-daemon, and without a network', async (t) => {
     await (await Shell.start(t)).follow(README);
   });

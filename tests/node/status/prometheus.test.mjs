@@ -14,6 +14,7 @@ import { parse } from 'yaml';
 import { formCluster, keysOf } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { LISTEN, noHost } from '../lib/login.mjs';
 import { file, startOrigin } from '../lib/origin.mjs';
 import { findingCodes } from '../lib/problems.mjs';
@@ -31,17 +32,7 @@ const PANELS = JSON.parse(read('packaging/grafana/firn.json')).panels;
 const PROMETHEUS = 'http://127.0.0.1:9090';
 const MiB = 2 ** 20;
 
-function missing() {
-  try {
-    execFileSync('promtool', ['--version'], { stdio: 'ignore' });
-    execFileSync('prometheus', ['--version'], { stdio: 'ignore' });
-    return false;
-  } catch {
-    return 'there is no prometheus';
-  }
-}
-
-const skip = missing();
+const skip = lacking('promtool', 'prometheus');
 
 test('each alert fires under its condition, and only then', { skip }, () => {
   execFileSync('promtool', ['test', 'rules', at('tests/prometheus/alerts.yml')]);
@@ -224,7 +215,7 @@ async function fillStore(node, size) {
   }
 }
 
-test('faults of a real cluster raise their alerts', { skip: skip || noHost }, async (t) => {
+test('faults of a real cluster raise their alerts', { skip: skip || noHost || lacking('sqlite3') }, async (t) => {
   const scope = new Scope();
   t.after(() => scope.close());
   // A disk with less than 100 MiB free always counts as full.

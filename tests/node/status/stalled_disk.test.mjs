@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 
 import { admit, formCluster, startNode, untilVoters } from '../lib/cluster.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
@@ -32,7 +33,8 @@ async function assertReportsStall(node) {
   assert.equal(await get('/livez'), 'ok\n');
 }
 
-test('a voter and a consumer report a stalled disk to their clients and to the members, until it responds', async (t) => {
+test('a voter and a consumer report a stalled disk to their clients and to the members, until it responds',
+  { skip: lacking('mkfs.ext4') }, async (t) => {
   const [frozen, hung] = [await FailingDisk.create(t), await FailingDisk.create(t)];
   if (!frozen || !hung) {
     t.skip('no failing disk can be mounted here');

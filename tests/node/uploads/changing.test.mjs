@@ -13,6 +13,7 @@ import { startCluster } from '../lib/cluster.mjs';
 import { noise, writeFiles } from '../lib/content.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, guard, tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
@@ -69,7 +70,7 @@ test('images add of a disk that is being written adds no version, whatever the m
   await assertRefused(fileWith(t, gzipSync(CONTENT.subarray(0, 16 * MIB), { level: 0 })), 'unpacked', ['--unpack']);
 });
 
-test('a conversion notices a change of its source', { skip: spawnSync('qemu-img').error && 'needs qemu-img' }, async (t) => {
+test('a conversion notices a change of its source', { skip: lacking('qemu-img') }, async (t) => {
   const path = join(tempDir(t), 'disk.qcow2');
   spawnSync('qemu-img', ['convert', '-O', 'qcow2', fileWith(t, CONTENT.subarray(0, MIB)), path]);
   await assertRefused(path, 'converted', ['--convert', 'raw']);

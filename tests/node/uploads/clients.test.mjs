@@ -16,6 +16,7 @@ import { startWithSecret } from '../lib/cluster.mjs';
 import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { runNginx } from '../lib/nginx.mjs';
 import { pathProxy } from '../lib/path_proxy.mjs';
@@ -198,7 +199,8 @@ test('firn add resumes in a later run, unless the file has changed or is refused
   proxy.close();
 });
 
-test('firn sends smaller parts after the 413 of a proxy, and starts again on another node', async (t) => {
+test('firn sends smaller parts after the 413 of a proxy, and starts again on another node',
+  { skip: lacking('/usr/sbin/nginx') }, async (t) => {
   const nodes = await Promise.all([0, 1].map(() => Firnd.start(t, { args: [PROXIED, '--http.max_upload_bytes=41MiB'] })));
   const [a, b] = nodes;
   const port = await freePort();

@@ -1,7 +1,7 @@
 // A client on another machine uploads only the blocks that the cluster lacks. A proxy counts the bytes.
 
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import { noise, writeFiles } from '../lib/content.mjs';
 import { Deployment, hostsMissing } from '../lib/deployment.mjs';
 import { hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -75,7 +76,7 @@ test('a sample of a large base decides whether the client needs its complete lis
   assert.ok(unrelated.received < related.received / 4, `${unrelated.received} bytes were received`);
 });
 
-test('a compressed qcow2 file gets a hint', { skip: spawnSync('qemu-img').error && 'needs qemu-img' }, async (t) => {
+test('a compressed qcow2 file gets a hint', { skip: lacking('qemu-img') }, async (t) => {
   const raw = fileWith(t, hexText(65536));
   for (const flags of [[], ['-c']]) {
     execFileSync('qemu-img', ['convert', ...flags, '-O', 'qcow2', raw, `${raw}.qcow2`]);
@@ -84,7 +85,7 @@ test('a compressed qcow2 file gets a hint', { skip: spawnSync('qemu-img').error 
   }
 });
 
-test('a member fetches the base from another member, unless that is slow', { skip: hostsMissing }, async (t) => {
+test('a member fetches the base from another member, unless that is slow', { skip: hostsMissing || lacking('sqlite3') }, async (t) => {
   const data = randomBytes(4 * MIB);
   await site.remote(first).succeed(['images', 'add', 'far:1', fileWith(t, data)]);
   const { hash } = await first.api('GET', '/images/far/1');

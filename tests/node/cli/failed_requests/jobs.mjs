@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { code } from '../../lib/cli.mjs';
 import { admit, keysOf, untilLinked } from '../../lib/cluster.mjs';
 import { pattern } from '../../lib/content.mjs';
+import { lacking } from '../../lib/installed.mjs';
 import { tempDir } from '../../lib/scope.mjs';
 import { freePort, serve } from '../../lib/server.mjs';
 import { newPublisher } from '../../lib/signing.mjs';
@@ -198,7 +199,7 @@ export const JOBS = [
   job('images overlay --unregister vm.qcow2', [overlay]),
   job('images overlay --register web:1 vm.qcow2', [overlay, 'images overlay --unregister vm.qcow2']),
   job('images commit vm.qcow2 web:2', [write({ disk: disk(1) }), 'images add web:1 disk --os linux', 'images overlay web:1 vm.qcow2',
-    ({ dir }) => execFileSync('qemu-img', ['resize', '-q', join(dir, 'vm.qcow2'), '8K'])]),
+    ({ dir }) => execFileSync('qemu-img', ['resize', '-q', join(dir, 'vm.qcow2'), '8K'])], { skip: lacking('qemu-img') }),
   job('images promote web:3 stable', [channel]),
   job('images promote web:3 stable --from 2', [channel]),
   job('images promote web:3 stable --from 1', [channel], { exit: code.failed }),
