@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isDeepStrictEqual } from 'node:util';
 
 import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { random } from '../lib/content.mjs';
@@ -12,7 +11,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { sql, untilDeleted } from '../lib/stored.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const released = releasedPrograms('0.6.0');
 const previous = releasedPrograms('0.7.0');
@@ -30,11 +29,6 @@ const prune = (node, more) => node.api('POST', '/storage/prune', { json: { super
 /** The number of stored entries with this prefix, including tombstones. */
 const countStored = async ({ node, name }, prefix) => (await sql(node, `SELECT count(*) FROM doc_entries JOIN docs USING (doc)
   WHERE name = ? AND cast(key AS text) GLOB ?`, name, `${prefix}*`))[0][0];
-
-async function untilEqual(read, expected) {
-  await until('the document has the expected values', async () => isDeepStrictEqual(await read(), expected))
-    .catch(async () => assert.deepEqual(await read(), expected));
-}
 
 /** Apply a line of an import to `view`, and its effect to `merged` and to `own`, which is the map of its
  * author. Returns the status of that request. */

@@ -57,6 +57,7 @@ export class HttpError extends Error {
     super(`${what}: ${status} ${text}`);
     this.status = status;
     this.body = body;
+    this.isAbsence = status === 404 && what.startsWith('GET '); // for until()
   }
 }
 
