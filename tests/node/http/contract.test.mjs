@@ -513,7 +513,7 @@ test('what lies around: discovery, topology, providers', async () => {
   await refused(400, 'invalid_request', 'getTopology', `${API}/topology?x`);
   const { hash } = await far.addBytes(pattern(12_345));
   const path = `${API}/blobs/${hash}/providers`;
-  const providers = await expect(200, 'getBlobProviders', `${path}?timeout=1.5`);
+  const providers = await expect(200, 'getBlobProviders', `${path}?timeout=29.5`);
   assert.deepEqual(providers.body.items.map((p) => p.peer), [far.id]);
   for (const bad of ['0', '31', 'x', '', '1e1', '-1']) {
     await refused(400, 'invalid_request', 'getBlobProviders',

@@ -11,7 +11,7 @@ import { keysOf, startCluster } from './cluster.mjs';
 import { random, writeRandom } from './content.mjs';
 import { Netns } from './netns.mjs';
 import { tempDir } from './scope.mjs';
-import { until } from './wait.mjs';
+import { STEP_MS, until } from './wait.mjs';
 
 const API = '/api/v1/cluster';
 
@@ -19,7 +19,7 @@ export const keyPath = (key, query = '') =>
   `${API}/kv/${encodeURIComponent(key)}${query}`;
 
 /** { status, revision, value, code } of a call about one key. */
-export async function callKey(node, method, key, { body, headers, query, ms = 15_000 } = {}) {
+export async function callKey(node, method, key, { body, headers, query, ms = STEP_MS } = {}) {
   const answer = await (node.fetchUrl ?? fetch)(node.url(keyPath(key, query)),
     { method, body, headers, signal: AbortSignal.timeout(ms) });
   const text = Buffer.from(await answer.arrayBuffer()).toString();
@@ -33,7 +33,7 @@ export async function callKey(node, method, key, { body, headers, query, ms = 15
 }
 
 /** The result or the problem of a transaction, with the status of the response. */
-export async function transact(node, txn, { headers, ms = 15_000 } = {}) {
+export async function transact(node, txn, { headers, ms = STEP_MS } = {}) {
   const response = await fetch(node.url(`${API}/txn`), { method: 'POST', body: JSON.stringify(txn),
     headers: { 'content-type': 'application/json', ...headers }, signal: AbortSignal.timeout(ms) });
   return { ...await response.json(), status: response.status };
@@ -510,7 +510,7 @@ export async function sufferFaults(t, nodes, hosts, { rounds, seed, clients = 4,
     if (status === 200)
       history.add({ key, kind: 'read', revision, value, began, ended: performance.now() });
   }
-  for (const group of GROUPS) await listGroup(nodes.at(-1), group, transactions, 15_000);
+  for (const group of GROUPS) await listGroup(nodes.at(-1), group, transactions, STEP_MS);
   const fault = history.fault() ?? transactions.fault();
   if (fault) throw new Error(`seed ${seed}, at the end: ${fault}`);
   return { history, transactions, happened };

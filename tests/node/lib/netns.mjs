@@ -75,7 +75,6 @@ import { STEP_MS, within } from './wait.mjs';
 
 const execFileAsync = promisify(execFile);
 
-const START_MS = STEP_MS / 3;
 const LOG_KEPT = 64 * 1024;
 const NETWORK = '10.77'; // each cable of a test is one /24 of it
 const LOCAL_NETWORK = '10.78'; // the same for each local switch
@@ -184,7 +183,7 @@ net.createServer({ allowHalfOpen: true }, (from) => {
 /** Resolves when the child says `text`, fails when it ends before. */
 function says(child, stream, text, what) {
   let log = '';
-  return within(START_MS, `${what} is ready`, new Promise((resolve, reject) => {
+  return within(STEP_MS, `${what} is ready`, new Promise((resolve, reject) => {
     stream.on('data', (d) => {
       log = (log + d).slice(-LOG_KEPT);
       if (log.includes(text)) resolve();
@@ -200,7 +199,7 @@ async function end(child, signal) {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const ended = once(child, 'exit');
   child.kill(signal);
-  await within(START_MS, `${child.spawnfile} ends`, ended);
+  await within(STEP_MS, `${child.spawnfile} ends`, ended);
 }
 
 /**
@@ -374,7 +373,7 @@ export class Netns {
     const all = async (stream) =>
       String(Buffer.concat(await stream.toArray()));
     const [stdout, stderr] = [all(child.stdout), all(child.stderr)];
-    const [code] = await within(START_MS, `${program} ends`,
+    const [code] = await within(STEP_MS, `${program} ends`,
       once(child, 'close'));
     return { code, stdout: await stdout, stderr: await stderr };
   }

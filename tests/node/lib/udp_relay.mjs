@@ -4,7 +4,7 @@
 import { once } from 'node:events';
 
 import { guard } from './scope.mjs';
-import { within } from './wait.mjs';
+import { STEP_MS, within } from './wait.mjs';
 
 // Each client gets a socket of its own towards the far end, so that answers
 // find their way; order is kept, for every datagram waits equally long.
@@ -35,7 +35,7 @@ export async function delayed(scope, ns, { to, ms }) {
   const colon = to.lastIndexOf(':');
   const child = guard(ns.spawn(process.execPath,
     ['-e', RELAY, to.slice(0, colon), to.slice(colon + 1), String(ms)]));
-  const [line] = await within(10_000, 'the relay listens',
+  const [line] = await within(STEP_MS, 'the relay listens',
     once(child.stdout, 'data'));
   return `127.0.0.1:${String(line).trim()}`;
 }

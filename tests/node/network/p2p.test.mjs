@@ -364,7 +364,7 @@ test('a port that is taken at the start is waited for', async (t) => {
   thief.close();
   await once(thief, 'close');
   await until('it has started by itself', async () =>
-    (await node.node()).p2p.state === 'running', 40_000);
+    (await node.node()).p2p.state === 'running');
   await other.fetch({ hash: blob.hash, peers: [`${node.id}@${at}`] });
 });
 

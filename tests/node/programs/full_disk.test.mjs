@@ -104,10 +104,10 @@ test('a drain does not wait for a successor whose disk is full', (t) =>
     await until('the node cannot write', async () =>
       (await full.call('PUT', `/api/v1/docs/metadata/entries/${Math.random()}`, { body: 'x' })).status >= 500);
     await leaving.api('PUT', `/cluster/members/${leaving.id}/drain`);
-    await until('the drain is blocked', async () => (await readDrain()).state === 'blocked', 40_000);
+    await until('the drain is blocked', async () => (await readDrain()).state === 'blocked');
     assert.deepEqual((await readDrain()).losses.map(({ name }) => name), ['dump']);
     disk.clear();
-    await until('the drain is complete', async () => (await readDrain()).safe, 40_000);
+    await until('the drain is complete', async () => (await readDrain()).safe);
     assert.equal((await full.api('GET', '/tags/dump')).hash, hash);
   }));
 
@@ -157,7 +157,7 @@ test('a member whose disk is full can be drained', (t) =>
     await until('the node cannot write', async () =>
       (await full.call('PUT', `/api/v1/docs/metadata/entries/${Math.random()}`, { body: 'x' })).status >= 500);
     await drain('PUT');
-    await until('the drain is complete', async () => (await drain('GET')).safe, 40_000);
+    await until('the drain is complete', async () => (await drain('GET')).safe);
     assert.equal((await successor.api('GET', '/tags/dump')).hash, hash);
     assert.ok(await hasReplica(successor, image));
   }));

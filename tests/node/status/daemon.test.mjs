@@ -18,7 +18,7 @@ import { Raw } from '../lib/raw.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { listen } from '../lib/server.mjs';
 import { timed } from '../lib/speed.mjs';
-import { until } from '../lib/wait.mjs';
+import { STEP_MS, until } from '../lib/wait.mjs';
 
 const BIG = Number(process.env.FIRN_BIG_BYTES ?? 1 << 30);
 const GROWTH = 64 << 20;
@@ -32,7 +32,7 @@ async function run(args, env = {}) {
     .filter(([name]) => !name.startsWith('FIRN_')));
   try {
     const { stdout, stderr } = await promisify(execFile)(process.env.FIRND,
-      args, { env: { ...clean, ...env }, timeout: 20_000 });
+      args, { env: { ...clean, ...env }, timeout: STEP_MS });
     return { code: 0, stdout, stderr };
   } catch (e) {
     return { code: e.code, stdout: e.stdout, stderr: e.stderr };
@@ -300,7 +300,7 @@ test('stopping in the middle of a transfer keeps what came', async (t) => {
   await assertSameFile(copy, path);
 });
 
-test('started and stopped a hundred times', { timeout: 120_000 }, async (t) => {
+test('started and stopped a hundred times', async (t) => {
   const node = await Firnd.start(t);
   for (let i = 0; i < 100; i++) {
     assert.equal(await node.stop(), 0);
