@@ -6,16 +6,17 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, firn, lines } from '../lib/cli.mjs';
-import { startWithSecret } from '../lib/cluster.mjs';
+import { startWithSecret, untilLinked } from '../lib/cluster.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 test('status fits on one screen', async (t) => {
   const [a, b] = await startWithSecret(t, 'attic', 'cellar');
   await a.addBytes(Buffer.alloc(3 << 20, 1));
   await b.connect(a.peer);
+  await untilLinked(a, b);
 
   await t.test('it shows this node', async () => {
     // Members exchange their state in transfers, so the rates are not zero.
@@ -30,10 +31,8 @@ test('status fits on one screen', async (t) => {
   });
 
   await t.test('it shows all nodes', async () => {
-    await until('both nodes have published their state', async () =>
-      (await a.output(['status', '--all'])).trim().split('\n').length === 2);
-    const rows = (await a.output(['status', '--all'])).trim().split('\n').map((l) => l.split('\t'));
-    assert.deepEqual(rows.map((r) => [r[0], r[1], r[6]]).sort(),
+    const rows = async () => (await a.output(['status', '--all'])).trim().split('\n').map((l) => l.split('\t'));
+    await untilEqual(async () => (await rows()).map((r) => [r[0], r[1], r[6]]).sort(),
       [['attic', 'works', a.id], ['cellar', 'works', b.id]]);
   });
 });

@@ -1,14 +1,14 @@
 // The consistent keys of a cluster.
 
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { succeed } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { Deployment } from '../lib/deployment.mjs';
-import { callKey, leaderOf, raftProcess, untilLocal } from '../lib/kv.mjs';
+import { callKey, leaderOf, raftProcess, untilLocal, untilSaved } from '../lib/kv.mjs';
 import { raftMember } from '../lib/raw_peer.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -111,6 +111,7 @@ test('writes fail without a majority', async (t) => {
   const nodes = await startCluster(t, 3);
   await put(nodes[0], 'k', 'one');
   const [a, b, c] = nodes;
+  await untilLocal(a, 'k'); // a follower acknowledges a write before it applies it
   await b.kill9();
   await c.kill9();
   const refused = await put(a, 'k', 'alone');
@@ -164,7 +165,7 @@ test('a member restored from an old copy does not vote under its old id', async 
 test('a member restored from a backup receives the latest keys', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   await put(a, 'k', 'old');
-  await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
+  await untilSaved(b, 'old');
   const copy = join(tempDir(t), 'backup');
   await b.succeed(['backup', copy]);
   await put(a, 'k', 'new');
@@ -183,7 +184,7 @@ test('a member restored from a backup receives the latest keys', async (t) => {
 test('a restored member keeps its keys if all others are lost while it rejoins', async (t) => {
   const [a, b] = await startCluster(t, 2);
   await put(a, 'k', 'old');
-  await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
+  await untilSaved(b, 'old');
   const copy = join(tempDir(t), 'backup');
   await b.cli(['backup', copy]);
   await b.stop();
@@ -205,7 +206,7 @@ test('after all members are restored from backups, one recovers on request', asy
   await put(nodes[0], 'k', 'old');
   const dir = tempDir(t);
   for (const node of nodes) {
-    await until('it has saved its keys', () => existsSync(join(node.dir, 'raft/state')));
+    await untilSaved(node, 'old');
     await node.succeed(['backup', join(dir, node.id)]);
   }
   for (const node of nodes) {

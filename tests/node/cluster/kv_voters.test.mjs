@@ -173,8 +173,7 @@ test('after a failed write to its log, the Raft process restarts with all keys',
   execFileSync('prlimit', [`--pid=${raftProcess(node)}`, '--fsize=0']);
   await until('a write succeeds again', async () => (await put(node, 'after', 'new')).status === 200);
   assert.deepEqual([await untilLocal(node, 'before'), await untilLocal(node, 'after')], ['kept', 'new']);
-  await node.untilLogged(/Raft cannot write|Raft process ended/);
-  assert.match(node.log, /Raft cannot write its log in .*File too large/);
+  await node.untilLogged(/Raft cannot write its log in .*File too large/);
 });
 
 // Removals in quick succession pass through this state. The offline member makes it last.

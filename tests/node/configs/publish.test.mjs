@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
-  chmodSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync,
+  chmodSync, linkSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync,
   symlinkSync, utimesSync, writeFileSync,
 } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -20,11 +20,11 @@ import { formCluster, keysOf, startCluster } from '../lib/cluster.mjs';
 import { configHelpers, readAt, report, tagsOf, tarOfFolder } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { callKey, transact } from '../lib/kv.mjs';
+import { callKey, transact, untilSaved } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const CONFIGS = '/api/v1/configs';
 
@@ -204,7 +204,8 @@ test('the name of a single file makes no revision, but its mode does', async () 
 
   for (const isOnce of [true, false])
     await report(node, 'one', { path: `/${isOnce}`, revision: 3, once: isOnce });
-  assert.deepEqual((await node.api('GET', '/configs')).items.find((it) => it.name === 'one').followers,
+  // The list counts the reports in this node's own keys, which can lag behind an acknowledged write.
+  await untilEqual(async () => (await node.api('GET', '/configs')).items.find((it) => it.name === 'one').followers,
     { applied: 0, failed: 0, pending: 2, pending_once: 1, offline: 0 });
   await node.api('DELETE', '/configs/one');
 });
@@ -545,9 +546,8 @@ test('content outlives its publisher, and stays readable without a majority', as
   await reader.succeed(['publish', '--status', 'last', '--wait']);
 
   await Promise.all([spare.kill9(), third.kill9()]);
-  // Without a leader, a node starts with the keys that it has saved, which it does every five seconds.
-  const saved = join(reader.dir, 'raft/state');
-  await until('the node has saved its keys', () => existsSync(saved) && readFileSync(saved).includes(hash));
+  // Without a leader, a node starts with the keys that it has saved.
+  await untilSaved(reader, hash);
   await reader.killAndRestart();
   const { revision, confirmed } = await reader.api('GET', '/configs/last');
   assert.deepEqual([revision, confirmed], [2, false]);

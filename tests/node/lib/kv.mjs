@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -62,6 +62,13 @@ export async function untilLocal(node, key) {
     return seen.status === 200 && seen;
   });
   return value;
+}
+
+/** Wait until the node's saved keys contain `text`. It saves them every five seconds, and a backup
+ * has only these keys. */
+export function untilSaved(node, text) {
+  const path = join(node.dir, 'raft/state');
+  return until(`the node has saved "${text}"`, () => existsSync(path) && readFileSync(path).includes(text));
 }
 
 export async function leaderOf(nodes) {

@@ -1,6 +1,8 @@
 // Two users of the dashboard, with the same actions: one clicks, the other has only a keyboard.
 import assert from 'node:assert/strict';
 
+import { until } from './wait.mjs';
+
 const MAX_KEYS = 150;
 
 export const mouseUser = {
@@ -19,6 +21,8 @@ export const mouseUser = {
 /** Moves the focus to `control` with Tab, and with the arrow keys inside a menu or a radio group. */
 async function moveTo(control) {
   await control.waitFor();
+  // A click waits for this too. Tab skips a disabled control, and would use up MAX_KEYS.
+  await until(`${control} is enabled`, () => control.isEnabled());
   for (let i = 0; i < MAX_KEYS; i++) {
     const key = await control.evaluate((target) => {
       const focused = document.activeElement;

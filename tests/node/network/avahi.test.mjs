@@ -159,6 +159,7 @@ test('without Avahi a node is healthy and quiet, and uses it once it appears', {
   });
   assert.equal(running.faults.no_daemon, 0);
   assert.equal((await node.api('GET', '/diag/errors')).total, 0);
+  await node.untilLogged(/avahi/i);
   assert.equal(node.log.match(/avahi/gi).length, 1, node.log);
 });
 

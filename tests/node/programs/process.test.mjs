@@ -66,7 +66,7 @@ test('a signal that timeout(1) sends twice is one request to stop', async (t) =>
   const stopped = node.stop();
   for (let i = 0; i < 5; i++) {
     await setImmediate(); // or the signals are delivered as one
-    process.kill(node.pid, 'SIGTERM');
+    if (node.isRunning) process.kill(node.pid, 'SIGTERM');
   }
   assert.equal(await stopped, 0);
   await node.untilLogged(/node: stopped\n/);
