@@ -1045,7 +1045,8 @@ void store_measure_cache(struct store *s, store_done_fn *done, void *arg)
  *
  * A file of a collection that goes is not deleted here, but with its collection. */
 
-/* Everything that no tag, no document and, if ?1, nobody who added it needs. */
+/* Everything that no tag, no document and, if ?1, nobody who added it needs. A replaced value of
+ * a document is omitted: it is removed in the background, with or without pruning. */
 #define UNNEEDED                                                               \
     "WITH RECURSIVE needed(hash) AS (SELECT hash FROM tags "                   \
     "UNION SELECT hash FROM doc_entries WHERE size <> 0 "                      \
@@ -1053,6 +1054,7 @@ void store_measure_cache(struct store *s, store_done_fn *done, void *arg)
     "UNION SELECT child FROM children JOIN needed ON parent = needed.hash) "   \
     "SELECT hash, held, owner, holes FROM blobs "                              \
     "WHERE hash NOT IN (SELECT hash FROM needed) "                             \
+    "AND (owner <> 1 OR hash IN (SELECT child FROM children)) "                \
     "ORDER BY owner = 1, held - holes DESC, hash"
 
 struct pruned_row {

@@ -89,6 +89,16 @@ test('prune deletes cached files, and with --untagged also untagged files', asyn
   assert.deepEqual((await node.blobs()).items.map((x) => x.names), [['base']]);
 });
 
+test('prune does not count the replaced values of a document as files', async (t) => {
+  const node = await Firnd.start(t);
+  await Promise.all(['a', 'b', 'c', 'd'].map(async (key) => {
+    for (let i = 0; i < 20; i++) {
+      await node.api('PUT', `/docs/metadata/entries/${key}`, { body: `${key} ${i}` });
+      assert.equal((await node.api('POST', '/storage/prune', { json: { dry_run: true } })).blobs, 0);
+    }
+  }));
+});
+
 test('ls shows names on a terminal', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
