@@ -12,6 +12,7 @@ import { gunzipSync } from 'node:zlib';
 
 import { code, lines } from './lib/cli.mjs';
 import { startNode } from './lib/cluster.mjs';
+import { lacking } from './lib/installed.mjs';
 import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { listen } from './lib/server.mjs';
@@ -50,7 +51,9 @@ async function continueImageRollouts({ a, d, e }, cwd) {
 }
 
 const UNSHARE_MOUNTS = process.getuid() === 0 ? '-m' : '-rm';
-const WITH_MOUNTS = { skip: spawnSync('unshare', [UNSHARE_MOUNTS, 'true']).status !== 0 && 'needs a mount namespace' };
+const WITH_MOUNTS = {
+  skip: lacking('b3sum') || (spawnSync('unshare', [UNSHARE_MOUNTS, 'true']).status !== 0 && 'needs a mount namespace'),
+};
 
 /** A follower is known by its absolute path, so this client finds `top` at /media, where the data was written. */
 function clientAtMedia(top) {
@@ -89,7 +92,7 @@ async function continueStages(scope, { a, d, e }, top, publisher) {
 }
 
 // d and e are consumers, and the targets of the rollouts. Their followers were killed.
-test('a cluster of 0.5.0 has all its data, and continues its rollouts', async (t) => {
+test('a cluster of 0.5.0 has all its data, and continues its rollouts', { skip: lacking('b3sum') }, async (t) => {
   const top = unpackReleased(tempDir(t), '0.5.0', 'cluster');
   const stored = releasedData('0.5.0');
   const cwd = join(top, 'client');
@@ -153,7 +156,7 @@ async function replaceDeadHost({ t, a }, cwd) {
 }
 
 // All nodes require a login. d and e are consumers, whose followers were killed. A third consumer, f, is dead.
-test('a cluster of 0.6.0 has all its data, and continues its releases', async (t) => {
+test('a cluster of 0.6.0 has all its data, and continues its releases', { skip: lacking('b3sum') }, async (t) => {
   const top = unpackReleased(tempDir(t), '0.6.0', 'cluster');
   const stored = releasedData('0.6.0');
   const cwd = join(top, 'client');

@@ -9,6 +9,7 @@ import { describe, test } from 'node:test';
 
 import { admit, formCluster, keysOf, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
 import { configHelpers } from './lib/configs.mjs';
+import { lacking } from './lib/installed.mjs';
 import { startOrigin } from './lib/origin.mjs';
 import { asOwner, releasedPrograms } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
@@ -139,16 +140,16 @@ async function mixAndUpgrade(scope, old, leading) {
 
 // In scopes of their own: an upgraded node must stop before its predecessor's folder is removed.
 describe('a mixed cluster', { concurrency: true }, () => {
-  test('a leader of 0.3.0 works with current members, and through an upgrade', { skip: v030.skip },
+  test('a leader of 0.3.0 works with current members, and through an upgrade', { skip: v030.skip || lacking('sqlite3') },
     () => scoped((scope) => mixAndUpgrade(scope, v030, v030)));
-  test('a current leader works with members of 0.3.0, and through their upgrade', { skip: v030.skip },
+  test('a current leader works with members of 0.3.0, and through their upgrade', { skip: v030.skip || lacking('sqlite3') },
     () => scoped((scope) => mixAndUpgrade(scope, v030, current)));
-  test('a leader of 0.4.0 works with current members and consumers, and through an upgrade', { skip: v040.skip },
+  test('a leader of 0.4.0 works with current members and consumers, and through an upgrade', { skip: v040.skip || lacking('sqlite3') },
     () => scoped((scope) => mixAndUpgrade(scope, v040, v040)));
-  test('a leader of 0.6.0 works with current members and consumers, and through an upgrade', { skip: v060.skip },
+  test('a leader of 0.6.0 works with current members and consumers, and through an upgrade', { skip: v060.skip || lacking('sqlite3') },
     () => scoped((scope) => mixAndUpgrade(scope, v060, v060)));
-  test('a leader of 0.7.0 works with current members and consumers, and through an upgrade', { skip: v070.skip },
+  test('a leader of 0.7.0 works with current members and consumers, and through an upgrade', { skip: v070.skip || lacking('sqlite3') },
     () => scoped((scope) => mixAndUpgrade(scope, v070, v070)));
-  test('a leader of 0.8.0 works with current members and consumers, and through an upgrade', { skip: v080.skip },
+  test('a leader of 0.8.0 works with current members and consumers, and through an upgrade', { skip: v080.skip || lacking('sqlite3') },
     () => scoped((scope) => mixAndUpgrade(scope, v080, v080)));
 });

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { hostsMissing } from './lib/deployment.mjs';
+import { lacking } from './lib/installed.mjs';
 import { releasedPrograms } from './lib/released.mjs';
 import { scoped } from './lib/scope.mjs';
 import { newPublisher } from './lib/signing.mjs';
@@ -41,7 +42,8 @@ test('a reason covers only its own difference, and fails without it', async (t) 
   assert.deepEqual(transcript.problems.map((problem) => problem.split('\n')[0]), ['other', 'equal', 'mistyped', 'deleted']);
 });
 
-test('the script has the results of the previous release', { skip: previous.skip || hostsMissing }, (t) => scoped(async (scope) => {
+test('the script has the results of the previous release',
+  { skip: previous.skip || hostsMissing || lacking('b3sum', 'qemu-img', 'qemu-io') }, (t) => scoped(async (scope) => {
   const transcript = new Transcript(scope, [previous, current], PREVIOUS ? [] : CHANGES);
   // An earlier difference often explains why the script could not continue.
   const failures = await runScript(transcript, newPublisher(scope)).then(() => [], (error) => [error.stack]);

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 
 import { byteString, changesOf, partsOf, rowsOf, unifiedDiff } from '../../../web/src/lib/diff.js';
 import { writeFiles } from '../lib/content.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const numbered = (length, word) => Array.from({ length }, (_, i) => `${word} ${i}\n`).join('');
@@ -16,7 +17,7 @@ const edits = (lines) => lines.filter((line) => /^[-+]/.test(line)).length;
 const gnuDiff = (dir, i) => spawnSync('diff', ['-u', '--minimal', `old/${i}`, `new/${i}`], { cwd: dir, encoding: 'utf8' })
   .stdout.split('\n').slice(2, -1).map((line) => (line[0] === '@' ? line.replace(/([-+]\d+) /g, '$1,1 ') : line));
 
-test('patch applies the differences of random texts, which are as short as those of diff', (t) => {
+test('patch applies the differences of random texts, which are as short as those of diff', { skip: lacking('patch') }, (t) => {
   let seed = 1;
   const random = (below) => (seed = seed * 48271 % 0x7fffffff) % below;
   const line = () => ['a\n', 'b\n', 'a\r\n', '\n', '+ c\n', '\ufeffa\n', '\\ d\n'][random(7)];

@@ -8,6 +8,7 @@ import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/c
 import { random } from '../lib/content.mjs';
 import { arrives, FirnDoc, IrohDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { sql, untilDeleted } from '../lib/stored.mjs';
@@ -43,7 +44,8 @@ function applyLine({ key, value, prefix }, view, merged, own) {
   return named.length > 0 ? 204 : 404;
 }
 
-test(`three writers agree with a map through partitions, restarts and folds (seed ${SEED})`, async (t) => {
+test(`three writers agree with a map through partitions, restarts and folds (seed ${SEED})`,
+  { skip: lacking('sqlite3') }, async (t) => {
   const next = random(SEED);
   const pick = (items) => items[Math.floor(next() * items.length)];
   const [guestNode, ...nodes] = await Promise.all([0, 1, 2, 3].map(() => Firnd.start(t)));
@@ -244,7 +246,8 @@ test('a document that 0.6.0 has stored becomes a map', { skip: released.skip }, 
   assert.deepEqual(await values(doc), { h10: 'old', h2: 'new', h20: 'old', x: 'new', 'x/2': 'new' });
 });
 
-test('a document that 0.7.0 has stored is linked, loses its deleted values, and can be folded', { skip: previous.skip }, async (t) => {
+test('a document that 0.7.0 has stored is linked, loses its deleted values, and can be folded',
+  { skip: previous.skip || lacking('sqlite3') }, async (t) => {
   const [node, guestNode] = await Promise.all([Firnd.start(t, { program: previous.firnd }), Firnd.start(t)]);
   const doc = await FirnDoc.create(node, 'old');
   const { hash } = await doc.put('token', 's'.repeat(50_000));
@@ -267,7 +270,7 @@ test('in a cluster', async (t) => {
   await formCluster([a, b]);
   await untilLinked(a, b);
 
-  await t.test("a member receives the writes to an outsider's document by gossip", async () => {
+  await t.test("a member receives the writes to an outsider's document by gossip", { skip: lacking('sqlite3') }, async () => {
     const theirs = await FirnDoc.create(outsider, 'theirs');
     const ours = await FirnDoc.join(a, await theirs.share('write'), 'theirs');
     await until('the outsider is a neighbour', async () => (await ours.syncedWith(outsider.id))?.neighbor);
@@ -275,14 +278,14 @@ test('in a cluster', async (t) => {
     await arrives(ours, 'key', 'value');
   });
 
-  await t.test("a guest can fetch the value of an explicit author's auxiliary", async () => {
+  await t.test("a guest can fetch the value of an explicit author's auxiliary", { skip: lacking('sqlite3') }, async () => {
     const doc = await FirnDoc.create(a, 'explicit');
     const { id } = await a.api('POST', '/authors', { json: {} });
     await postLines(doc, [{ key: 'h10', value: 'long' }, { key: 'h1', value: 'short' }], `?author=${id}`);
     await arrives(await FirnDoc.join(outsider, await doc.share('read'), 'explicit'), 'h1', 'short');
   });
 
-  await t.test("other nodes treat a member's auxiliary author as that member", async () => {
+  await t.test("other nodes treat a member's auxiliary author as that member", { skip: lacking('sqlite3') }, async () => {
     const doc = await FirnDoc.create(a, 'ours');
     await doc.putAll([['h1', 'first'], ['h10', 'second'], ['h1', 'third']]);
     const copy = await FirnDoc.join(b, await doc.share('read'), 'ours');

@@ -13,6 +13,7 @@ import { gzipSync } from 'node:zlib';
 import { cacheEnv, code, lines, program } from '../lib/cli.mjs';
 import { untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { fileScope, guard, scoped, tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
@@ -61,7 +62,7 @@ function mountNew(scope, path) {
 
 const scope = fileScope();
 
-describe('block devices', { skip }, () => {
+describe('block devices', { skip: skip || lacking('qemu-img', 'qemu-io', 'mkfs.ext4', 'b3sum') }, () => {
   const disk = sparseDisk(SIZE);
   let atlas;
   let birch;

@@ -8,6 +8,7 @@ import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { addMember, admit, startCluster, startNode, untilNodes } from '../lib/cluster.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { callKey } from '../lib/kv.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { asOwner, releasedPrograms } from '../lib/released.mjs';
@@ -265,7 +266,7 @@ describe('signed channels', { concurrency: 3 }, () => {
     assert.equal((await host.api('GET', '/images/debian/stable')).version, '1');
   });
 
-  test('a refused move keeps neither a deleted version nor its replica', async (t) => {
+  test('a refused move keeps neither a deleted version nor its replica', { skip: lacking('sqlite3') }, async (t) => {
     const ci = newPublisher(t);
     const [member] = await startCluster(t, 1);
     const host = await addMember(t, member, { args: trusting(ci) });

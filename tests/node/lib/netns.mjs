@@ -65,11 +65,12 @@
 
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { accessSync, constants, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createConnection, createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { lacking } from './installed.mjs';
 import { guard, tempDir } from './scope.mjs';
 import { STEP_MS, within } from './wait.mjs';
 
@@ -105,23 +106,12 @@ async function ip(...words) {
   await execFileAsync('ip', words, { env: { ...process.env, PATH } });
 }
 
-function isMissing(program) {
-  return !PATH.split(':').filter(Boolean).some((dir) => {
-    try {
-      accessSync(join(dir, program), constants.X_OK);
-      return true;
-    } catch {
-      return false;
-    }
-  });
-}
-
 /** Why no namespaces can be made here, false when they can. */
 export function netnsMissing({ avahi = false, nft = false, tcpdump = false } = {}) {
   const programs = ['ip', ...(avahi ? ['dbus-daemon', 'avahi-daemon'] : []),
     ...(nft ? ['nft'] : []), ...(tcpdump ? ['tcpdump'] : [])];
-  const missing = programs.filter(isMissing);
-  if (missing.length > 0) return `not installed: ${missing.join(', ')}`;
+  const reason = lacking(...programs);
+  if (reason) return reason;
   if (process.getuid() !== 0) return 'network namespaces need root';
   const name = `firn-${process.pid}-probe`;
   try {

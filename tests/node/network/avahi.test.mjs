@@ -6,6 +6,7 @@ import { test } from 'node:test';
 
 import { Discover } from '../lib/discover.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { record, timed } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
@@ -44,7 +45,7 @@ async function foundPair(t) {
   return { a, b, da, db };
 }
 
-test('two nodes find each other', { skip }, async (t) => {
+test('two nodes find each other', { skip: skip || lacking('avahi-browse') }, async (t) => {
   const [a, b] = await pair(t);
   const [da, db] = await Promise.all([discover(a), discover(b)]);
   da.announce(`${a.address}:8421`, '192.0.2.7:9000');
@@ -184,7 +185,7 @@ test('a daemon that hangs does not hold up the loop', { skip }, async (t) => {
   a.resumeAvahi();
 });
 
-test('one name for two nodes: one of them takes another', { skip },
+test('one name for two nodes: one of them takes another', { skip: skip || lacking('avahi-browse') },
   async (t) => {
     const [a, b] = await pair(t);
     const same = { seed: 200, name: 'twin' };
@@ -202,7 +203,7 @@ test('one name for two nodes: one of them takes another', { skip },
     });
   });
 
-test('what others write is checked', { skip }, async (t) => {
+test('what others write is checked', { skip: skip || lacking('avahi-publish') }, async (t) => {
   const [a, b] = await pair(t);
   const d = await discover(a);
   const id = 'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6';

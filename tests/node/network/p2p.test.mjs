@@ -11,6 +11,7 @@ import { test } from 'node:test';
 import { pattern, writeRandom } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { silentPort } from '../lib/server.mjs';
 import { untilStored } from '../lib/stored.mjs';
@@ -224,7 +225,7 @@ async function largeTransfer(t) {
   return { receiver, sender, hash, ticket, id, size: BIG, unlimit };
 }
 
-test('a large transfer goes on when the receiver is back', async (t) => {
+test('a large transfer goes on when the receiver is back', { skip: lacking('sqlite3') }, async (t) => {
   const { receiver, hash, id, size, unlimit } = await largeTransfer(t);
   const before = await counters(receiver);
   await stop(receiver);
@@ -246,7 +247,7 @@ test('a large transfer goes on when the receiver is back', async (t) => {
   assert.equal((await receiver.api('POST', `/blobs/${hash}/verify`)).ok, true);
 });
 
-test('a large transfer while the sender stops goes on afterwards',
+test('a large transfer while the sender stops goes on afterwards', { skip: lacking('sqlite3') },
   async (t) => {
     const { receiver, sender, hash, id, size, unlimit } = await largeTransfer(t);
     const before = await counters(sender);

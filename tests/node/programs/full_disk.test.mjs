@@ -9,6 +9,7 @@ import { clusterOf, formCluster, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { FullDisk } from '../lib/full_disk.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { scoped } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
@@ -67,7 +68,7 @@ test('the finding of a low disk says how much is cache', (t) =>
   }));
 
 // Even a read changes SQLite's mapped index, for which Btrfs needs a new block after each write-back.
-test('a node survives a full Btrfs', (t) =>
+test('a node survives a full Btrfs', { skip: lacking('mkfs.btrfs') }, (t) =>
   scoped(async (scope) => {
     const disk = SmallDisk.create(scope, 128 << 20, 'btrfs');
     if (!disk) {
@@ -136,7 +137,7 @@ test('a damaged block is repaired on a full disk, and the members show that disk
     disk.clear();
   }));
 
-test('a member whose disk is full can be drained', (t) =>
+test('a member whose disk is full can be drained', { skip: lacking('sqlite3') }, (t) =>
   scoped(async (scope) => {
     const disk = SmallDisk.create(scope, 64 << 20);
     if (!disk) {

@@ -13,6 +13,7 @@ import { promisify } from 'node:util';
 
 import { assertSameFile, pattern, writeRandom } from '../lib/content.mjs';
 import { Firnd, isSanitized } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { peakBytes, residentBytes, resetPeak } from '../lib/proc.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
@@ -330,7 +331,7 @@ while True:
   await until('STOPPING=1 came', () => heard.includes('STOPPING=1'));
 });
 
-test('metrics pass promtool and move', async (t) => {
+test('metrics pass promtool and move', { skip: lacking('promtool') }, async (t) => {
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const { hash } = await a.addBytes(pattern(500_000));
   await b.fetch({ ticket: await a.ticket(hash) });
