@@ -94,7 +94,7 @@ test('the node menu', { skip: missing }, async (t) => {
     await birch.stop();
     await page.waitForSelector('.machine-mark.lost >> text=No contact with birch');
     await birch.restart({ samePort: true });
-    await page.waitForSelector('.machine-mark:not(.lost)', { timeout: 30_000 });
+    await page.waitForSelector('.machine-mark:not(.lost)');
   });
 
   await t.test('the menu switches back to the serving node', async () => {

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 
 import { chromium } from 'playwright-core';
 
-import { until } from './wait.mjs';
+import { STEP_MS, until } from './wait.mjs';
 
 // Ubuntu's chromium-browser is a script that starts a snap. The snap may be absent, and cannot
 // read the tests' temporary files.
@@ -35,6 +35,7 @@ export async function openBrowser(t) {
  * `password`, the page first logs in. */
 export async function openPage(context, url, password) {
   const page = await context.newPage();
+  page.setDefaultTimeout(STEP_MS);
   page.complaints = [];
   page.on('console', (message) => {
     if (['error', 'warning'].includes(message.type()))
