@@ -2,6 +2,7 @@
 #pragma once
 
 #include <ftw.h>
+#include <semaphore.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -175,6 +176,45 @@ static inline void got_tags(enum err e, const struct store_tag *tags,
     a->more = more;
     if (len > 0)
         a->tag = tags[len - 1];
+}
+
+/* The store orders by times in milliseconds. What follows this call is later than all before it. */
+static inline void await_next_ms(void)
+{
+    for (uint64_t now = clock_wall_ms(); clock_wall_ms() == now;)
+        continue;
+}
+
+struct blocking_step {
+    struct answer answer; /* first: got_done() gets the struct */
+    sem_t has_begun, may_end;
+};
+
+static inline enum err run_blocking_step(struct db *db, void *arg)
+{
+    struct blocking_step *b = arg;
+
+    sem_post(&b->has_begun);
+    sem_wait(&b->may_end);
+    return ERR_OK;
+}
+
+/* Keep the store thread in a write, so that further requests queue up however fast it is. */
+static inline void block_store_thread(struct fixture *f,
+                                      struct blocking_step *b)
+{
+    b->answer.is_there = false;
+    sem_init(&b->has_begun, 0, 0);
+    sem_init(&b->may_end, 0, 0);
+    store_step(f->store, STORE_WRITE, run_blocking_step, got_done, b);
+    sem_wait(&b->has_begun);
+}
+
+static inline void unblock_store_thread(struct fixture *f,
+                                        struct blocking_step *b)
+{
+    sem_post(&b->may_end);
+    wait_for(f, &b->answer);
 }
 
 /* ---- content ------------------------------------------------------------*/

@@ -159,6 +159,7 @@ TEST(peers, a_deleted_row_is_gone_and_deleting_none_is_fine)
 
 TEST(peers, many_saves_share_few_commits)
 {
+    static struct blocking_step step;
     struct fixture f;
     struct store_stats before, after;
     struct answer a = {0};
@@ -166,10 +167,12 @@ TEST(peers, many_saves_share_few_commits)
 
     fixture_open(&f);
     store_get_stats(f.store, &before);
+    block_store_thread(&f, &step);
     for (uint8_t i = 1; i < 100; i++) {
         p = make_peer(i);
         store_peer_save(f.store, &p, i == 99 ? got_done : NULL, &a);
     }
+    unblock_store_thread(&f, &step);
     wait_for(&f, &a);
     CHECK_OK(a.e);
     store_get_stats(f.store, &after);

@@ -33,13 +33,6 @@ static void name_blob(const struct hash *h, const char *name)
     CHECK_OK(a.e);
 }
 
-/* The next blob is newer than all before it. */
-static void await_next_ms(void)
-{
-    for (uint64_t now = clock_wall_ms(); clock_wall_ms() == now;)
-        continue;
-}
-
 static struct hash add_named(size_t len, uint64_t seed, const char *name)
 {
     struct hash h = add_made(&f, len, seed);

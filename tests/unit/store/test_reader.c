@@ -2,28 +2,12 @@
 #include "batch.h"
 
 #include <pthread.h>
-#include <semaphore.h>
 #include <stdatomic.h>
 
 #include "store/blob.h"
 #include "store/children.h"
 #include "store/doc.h"
 #include "store/sweep.h"
-
-struct held_step {
-    struct answer answer; /* first: got_done() gets the struct */
-    sem_t begun, go_on;
-};
-
-static enum err hold_step(struct db *db, void *arg)
-{
-    struct held_step *h = arg;
-
-    (void)db;
-    sem_post(&h->begun);
-    sem_wait(&h->go_on);
-    return ERR_OK;
-}
 
 static struct hash add_content(struct fixture *f, const void *bytes, size_t len)
 {
@@ -50,7 +34,7 @@ static enum err find_blob(struct fixture *f, const struct hash *h)
 
 TEST(reader, a_blob_is_found_while_a_write_takes_long)
 {
-    static struct held_step held;
+    static struct blocking_step held;
     static uint8_t large[100000];
     struct hash hashes[2];
     struct fixture f;
@@ -62,22 +46,18 @@ TEST(reader, a_blob_is_found_while_a_write_takes_long)
     /* Before that, a look compares rows and files. */
     WAIT_UNTIL(&f, sweep_has_passed(f.store, &hashes[0]) &&
                        sweep_has_passed(f.store, &hashes[1]));
-    sem_init(&held.begun, 0, 0);
-    sem_init(&held.go_on, 0, 0);
-    store_step(f.store, STORE_WRITE, hold_step, got_done, &held);
-    sem_wait(&held.begun);
+    block_store_thread(&f, &held);
     CHECK_OK(find_blob(&f, &hashes[0]));
     CHECK_OK(find_blob(&f, &hashes[1]));
     CHECK_ERR(find_blob(&f, &HASH_EMPTY), ERR_OK);
     CHECK(!held.answer.is_there);
-    sem_post(&held.go_on);
-    wait_for(&f, &held.answer);
+    unblock_store_thread(&f, &held);
     fixture_close(&f);
 }
 
 TEST(reader, batches_are_looked_up_and_packed_while_a_write_takes_long)
 {
-    static struct held_step held;
+    static struct blocking_step held;
     static struct batch old, new;
     struct answer looked = {0}, stored = {0};
     struct store_presence found[2];
@@ -87,10 +67,7 @@ TEST(reader, batches_are_looked_up_and_packed_while_a_write_takes_long)
     batch_make(&old, 2, 20000, 1);
     batch_make(&new, 2, 30000, 2);
     CHECK_OK(batch_store(&f, &old));
-    sem_init(&held.begun, 0, 0);
-    sem_init(&held.go_on, 0, 0);
-    store_step(f.store, STORE_WRITE, hold_step, got_done, &held);
-    sem_wait(&held.begun);
+    block_store_thread(&f, &held);
     store_add_batch(f.store, new.items, new.len, STORE_KEEP, got_done, &stored);
     WAIT_UNTIL(&f, find_packs(f.dir).len == 2);
     store_look_up_batch(f.store,
@@ -100,7 +77,7 @@ TEST(reader, batches_are_looked_up_and_packed_while_a_write_takes_long)
     CHECK_OK(looked.e);
     CHECK(found[0].is_complete && found[0].size == 20000);
     CHECK(!found[1].is_complete && !stored.is_there);
-    sem_post(&held.go_on);
+    unblock_store_thread(&f, &held);
     wait_for(&f, &stored);
     CHECK_OK(stored.e);
     batch_check(&f, &new, 0, new.len);
