@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -151,6 +152,16 @@ const char *test_dir(void)
         exit(2);
     }
     return dir_now;
+}
+
+void test_await_next_tick(void)
+{
+    struct timespec began, now;
+
+    clock_gettime(CLOCK_REALTIME_COARSE, &began);
+    do
+        clock_gettime(CLOCK_REALTIME_COARSE, &now);
+    while (now.tv_nsec == began.tv_nsec);
 }
 
 static uint8_t *read_all(FILE *f, size_t *len_out)

@@ -72,6 +72,10 @@ void test_record_since(const char *name, uint64_t begin_ms);
  * the test, removed when the test program ends. */
 const char *test_dir(void);
 
+/* The times of files have the resolution of the kernel's tick. A file that is changed after this
+ * call gets a later time than it had. */
+void test_await_next_tick(void);
+
 /* A whole file; the caller frees. Fails the test when it cannot be read. */
 uint8_t *test_read_file(const char *path, size_t *len_out);
 

@@ -284,17 +284,6 @@ TEST(add, a_blob_just_added_is_checked_and_files_are_private)
     fixture_close(&f);
 }
 
-/* The times of files have the resolution of the kernel's tick. */
-static void await_next_tick(void)
-{
-    struct timespec began, now;
-
-    clock_gettime(CLOCK_REALTIME_COARSE, &began);
-    do
-        clock_gettime(CLOCK_REALTIME_COARSE, &now);
-    while (now.tv_nsec == began.tv_nsec);
-}
-
 TEST(add, a_staged_blob_is_not_hashed_again_after_its_file_is_unlinked)
 {
     struct fixture f;
@@ -311,7 +300,7 @@ TEST(add, a_staged_blob_is_not_hashed_again_after_its_file_is_unlinked)
     store_add_finish(add, NULL, NULL, got_added, &a);
     wait_for(&f, &a);
     CHECK_OK(get_blob(&f, &a.added.hash, &b));
-    await_next_tick();
+    test_await_next_tick();
     staging_unlink(b, path);
     CHECK(access(path, F_OK) != 0);
     CHECK(blob_is_checked(b, 0, 62));

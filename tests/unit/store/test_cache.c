@@ -61,6 +61,7 @@ static struct hash add_cached(struct fixture *f, size_t len, uint64_t seed)
     wait_for(f, &a);
     CHECK_OK(a.e);
     free(bytes);
+    await_next_ms();
     return h;
 }
 
@@ -551,6 +552,7 @@ TEST(cache, goes_least_often_used_first_if_that_is_wished)
     for (unsigned i = 0; i < 2; i++)
         read_blob(&f, &h[2]);
     read_blob(&f, &h[1]);
+    await_next_ms();
     read_blob(&f, &h[3]); /* as often as the one before, and later */
     CHECK_OK(make_room(&f, 3 * MIB));
     CHECK(!is_held(&f, &h[1]) && is_held(&f, &h[3]));

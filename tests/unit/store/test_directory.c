@@ -2,6 +2,7 @@
  * another program at the database. */
 #include "fixture.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
@@ -116,6 +117,8 @@ TEST(directory, a_start_waits_for_a_lock)
     fixture_close(&f);
     snprintf(dir, sizeof dir, "%.499s", f.dir);
     snprintf(other.lock, sizeof other.lock, "%s/lock", dir);
+    /* Otherwise both starts could fall into one tick of the file system's clock. */
+    CHECK(utimensat(AT_FDCWD, other.lock, (struct timespec[2]){0}, 0) == 0);
     CHECK(stat(other.lock, &other.before) == 0);
     other.db = lock_database(&f);
     CHECK(pthread_create(&thread, NULL, end_write, &other) == 0);

@@ -320,7 +320,7 @@ TEST(provider, damage_on_disk_is_a_reset_and_never_sent)
     snprintf(path, sizeof path, "%s/blobs/%.2s/%s.data", node.dir, hex, hex);
     f = fopen(path, "r+b");
     CHECK(f != NULL);
-    loop_run_once(world.loop, 20); /* so that the time of change differs */
+    test_await_next_tick();
     CHECK(fseek(f, 5000000, SEEK_SET) == 0);
     CHECK(fputs("damage", f) >= 0);
     fclose(f);
