@@ -369,12 +369,8 @@ TEST(cache, of_small_blobs_that_come_together_those_fail_that_do_not_fit)
 
 /* ---- many --------------------------------------------------------------------*/
 
-/* A sanitizer looks for other faults than delays, and makes each blob slower. */
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define MANY 5000
-#else
-#define MANY 100000
-#endif
+/* Only the recorded delay needs a large store; see test_record(). */
+#define MANY (getenv("SPEED_FIGURES") != NULL ? 100000u : 5000u)
 #define SMALL 500
 
 static void count_put(enum err e, void *arg)
