@@ -20,6 +20,7 @@
 static struct test *first;
 static struct test **last = &first;
 static jmp_buf escape;
+static const char *skip_reason; /* of the running test, or NULL */
 static char dir_base[256]; /* of the program; "" until the first test_dir() */
 static pid_t dir_owner;
 static char dir_now[sizeof dir_base + 16]; /* of the running test, or "" */
@@ -40,6 +41,12 @@ _Noreturn void test_fail(const char *file, int line, const char *fmt, ...)
     vprintf(fmt, ap);
     va_end(ap);
     printf("\n");
+    longjmp(escape, 1);
+}
+
+_Noreturn void test_skip(const char *reason)
+{
+    skip_reason = reason;
     longjmp(escape, 1);
 }
 
@@ -267,12 +274,16 @@ static bool run_one(struct test *t)
 
     running = t;
     dir_now[0] = '\0';
+    skip_reason = NULL;
     ok = setjmp(escape) == 0;
     if (ok)
         t->run();
-    printf("%s %s: %s\n", ok ? "ok  " : "FAIL", t->suite, t->name);
+    if (skip_reason != NULL)
+        printf("ok - %s: %s # SKIP %s\n", t->suite, t->name, skip_reason);
+    else
+        printf("%s %s: %s\n", ok ? "ok  " : "FAIL", t->suite, t->name);
     fflush(stdout);
-    return ok;
+    return ok || skip_reason != NULL;
 }
 
 int main(int argc, char **argv)

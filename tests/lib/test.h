@@ -60,6 +60,9 @@ void test_check_err(const char *file, int line, const char *expr, enum err got,
     test_check_err(__FILE__, __LINE__, #got, (got), (want))
 #define CHECK_OK(got) CHECK_ERR(got, ERR_OK)
 
+/* End this test, because the system lacks what it needs. tests/skips lists it with the reason. */
+_Noreturn void test_skip(const char *reason);
+
 /* Record a time or a rate. Tests never check one, because it depends on the
  * load of the machine: tests/bench/speed applies the limit that
  * tests/bench/speed_limits.mjs has for `name`. */

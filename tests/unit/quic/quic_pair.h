@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -288,6 +289,20 @@ static UNUSED enum err peer_try_dial(struct peer *p, const struct node_id *id,
     CHECK(!p->dialled); /* never inside the call */
     RUN_UNTIL(p->loop, p->dialled);
     return p->status;
+}
+
+/* Containers often have no IPv6, and administrators disable it. */
+static UNUSED void skip_without_ipv6(void)
+{
+    struct sockaddr_in6 at = {.sin6_family = AF_INET6,
+                              .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+    int fd = socket(AF_INET6, SOCK_DGRAM, 0);
+    bool is_bound = fd >= 0 && bind(fd, (struct sockaddr *)&at, sizeof at) == 0;
+
+    if (fd >= 0)
+        close(fd);
+    if (!is_bound)
+        test_skip("the loopback interface has no IPv6 address");
 }
 
 /* A UDP socket that never answers. */

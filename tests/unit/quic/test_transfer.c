@@ -372,10 +372,12 @@ TEST(transfer, bbr_works_as_well)
 
 TEST(transfer, ipv6_works_as_well)
 {
-    struct pair *p = calloc(1, sizeof(*p));
     struct quic_config ca, cb;
     struct addr any;
+    struct pair *p;
 
+    skip_without_ipv6();
+    p = calloc(1, sizeof(*p));
     pair_defaults(p, &ca, &cb);
     CHECK_OK(addr_parse("[::1]:0", &any, NULL));
     ca.listen = cb.listen = &any;

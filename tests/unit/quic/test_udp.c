@@ -107,6 +107,11 @@ static void run_arrives(const char *where)
 TEST(udp, a_run_arrives_as_it_was_sent)
 {
     run_arrives("127.0.0.1:0");
+}
+
+TEST(udp, a_run_arrives_over_ipv6)
+{
+    skip_without_ipv6();
     run_arrives("[::1]:0");
 }
 
