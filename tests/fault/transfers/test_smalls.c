@@ -1,7 +1,6 @@
 /* Small blobs with one allocation failing, of either node: each wish ends once,
  * well or with an error, and afterwards everything works. */
-#include "../../unit/transfers/nodes.h"
-#include "fault.h"
+#include "faulty_node.h"
 #include "transfers/smalls.h"
 
 #define MANY 12
@@ -9,13 +8,6 @@
 static struct world world;
 static struct node a, b;
 static size_t waiting;
-
-static void tune(struct transfers_config *bc, struct quic_config *qc)
-{
-    (void)qc;
-    bc->stall_timeout_ms = 300;
-    bc->connect_timeout_ms = 500;
-}
 
 static void on_put(enum err e, void *arg)
 {
@@ -61,11 +53,11 @@ static bool one_round(unsigned n)
     bool was_hit;
 
     add_many(h, 1000 * (uint64_t)n);
-    fault_alloc_fail_at(n);
+    begin_fault(&b, n);
     for (size_t i = 0; i < MANY; i++)
         want(&h[i], NULL);
     RUN_UNTIL(world.loop, waiting == 0);
-    was_hit = fault_alloc_stop();
+    was_hit = end_fault(&b);
     for (size_t i = 0; i < MANY; i++)
         want(&h[i], &world);
     RUN_UNTIL(world.loop, waiting == 0);
@@ -77,8 +69,8 @@ TEST(smalls, bears_any_allocation_failing)
     unsigned n = 1;
 
     world_open(&world);
-    node_open_tuned(&a, &world, 1, tune);
-    node_open_tuned(&b, &world, 2, tune);
+    node_open(&a, &world, 1);
+    node_open(&b, &world, 2);
     while (one_round(n))
         n++;
     CHECK(n > 50);

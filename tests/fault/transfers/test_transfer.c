@@ -1,8 +1,7 @@
 /* Whole transfers between two nodes with one allocation failing: in blobs,
  * store or quic, of either node. The transfer ends, well or with an error, and
  * afterwards everything works. */
-#include "../../unit/transfers/nodes.h"
-#include "fault.h"
+#include "faulty_node.h"
 #include "formats/collection.h"
 #include "store/named/predecessors.h"
 
@@ -10,13 +9,6 @@
 
 static struct world world;
 static struct node a, b;
-
-static void tune(struct transfers_config *bc, struct quic_config *qc)
-{
-    (void)qc;
-    bc->stall_timeout_ms = 300;
-    bc->connect_timeout_ms = 500;
-}
 
 /* A sequence: a large child, and small ones. */
 static struct hash add_sequence(struct hash child[4], uint64_t salt)
@@ -39,10 +31,10 @@ static bool one_round(unsigned n)
     bool was_hit;
 
     rq.hash = add_sequence(child, n);
-    fault_alloc_fail_at(n);
+    begin_fault(&b, n);
     if (transfer_start(b.transfers, &rq, NULL, NULL, &id) == ERR_OK)
         RUN_UNTIL(world.loop, node_has_ended(&b, id, info));
-    was_hit = fault_alloc_stop();
+    was_hit = end_fault(&b);
     free(info);
     node_fetch(&b, &rq.hash, true, &a);
     node_check_holds(&b, &child[0], SIZE, n);
@@ -54,8 +46,8 @@ TEST(transfer, bears_any_allocation_failing)
     unsigned n = 1;
 
     world_open(&world);
-    node_open_tuned(&a, &world, 1, tune);
-    node_open_tuned(&b, &world, 2, tune);
+    node_open(&a, &world, 1);
+    node_open(&b, &world, 2);
     while (one_round(n))
         n += 1 + n / 40;
     CHECK(n > 50);
@@ -78,10 +70,10 @@ static bool one_round_with_base(unsigned n)
 
     bytes[SIZE / 2] ^= 1;
     rq.hash = node_add(&a, bytes, SIZE);
-    fault_alloc_fail_at(n);
+    begin_fault(&b, n);
     if (transfer_start(b.transfers, &rq, NULL, NULL, &id) == ERR_OK)
         RUN_UNTIL(world.loop, node_has_ended(&b, id, info));
-    was_hit = fault_alloc_stop();
+    was_hit = end_fault(&b);
     free(info);
     free(bytes);
     node_fetch(&b, &rq.hash, false, &a);
@@ -93,8 +85,8 @@ TEST(transfer, with_a_base_too)
     unsigned n = 1;
 
     world_open(&world);
-    node_open_tuned(&a, &world, 1, tune);
-    node_open_tuned(&b, &world, 2, tune);
+    node_open(&a, &world, 1);
+    node_open(&b, &world, 2);
     while (one_round_with_base(n))
         n += 1 + n / 40;
     CHECK(n > 50);
@@ -143,7 +135,7 @@ static bool one_round_with_predecessor(unsigned n)
     RUN_UNTIL(world.loop, node_has_ended(&b, id, info));
     bytes[len / 2] ^= 1;
     rq.hash = add_collection(bytes, len, n);
-    fault_alloc_fail_at(n);
+    fault_alloc_fail_at(n); /* the last round must not time out */
     if (transfer_start(b.transfers, &rq, NULL, NULL, &id) == ERR_OK)
         RUN_UNTIL(world.loop, node_has_ended(&b, id, info));
     was_hit = fault_alloc_stop();
@@ -159,8 +151,8 @@ TEST(transfer, with_a_predecessor_in_a_collection_too)
     unsigned n = 1;
 
     world_open(&world);
-    node_open_tuned(&a, &world, 1, tune);
-    node_open_tuned(&b, &world, 2, tune);
+    node_open(&a, &world, 1);
+    node_open(&b, &world, 2);
     while (one_round_with_predecessor(n))
         n += 1 + n / 20;
     CHECK(n > 50);

@@ -127,6 +127,21 @@ static UNUSED void node_open(struct node *n, struct world *w, uint8_t seed)
     node_open_tuned(n, w, seed, NULL);
 }
 
+/* For the step of a test that waits for a timeout. In other steps, a short timeout would expire
+ * on a busy machine. 0 restores the default, which all other run-time settings get too. */
+static UNUSED void node_set_timeouts(struct node *n, uint64_t connect_ms,
+                                     uint64_t stall_ms)
+{
+    struct transfers_config cfg;
+
+    transfers_config_defaults(&cfg);
+    if (connect_ms != 0)
+        cfg.connect_timeout_ms = connect_ms;
+    if (stall_ms != 0)
+        cfg.stall_timeout_ms = stall_ms;
+    transfers_configure(n->transfers, &cfg);
+}
+
 static UNUSED void node_on_gone(void *arg)
 {
     *(bool *)arg = true;

@@ -19,16 +19,11 @@
 static struct world world;
 static struct node server, getter;
 
-static void be_impatient(struct transfers_config *bc, struct quic_config *qc)
-{
-    bc->stall_timeout_ms = 600;
-}
-
 static void open_all(void)
 {
     world_open(&world);
     node_open(&server, &world, 1);
-    node_open_tuned(&getter, &world, 2, be_impatient);
+    node_open(&getter, &world, 2);
 }
 
 static void close_all(void)
@@ -610,6 +605,9 @@ static void check_liar(enum lie lie)
     (void)node_add(&evil, v.new, SIZE);
     liar = (struct liar){.lie = lie, .blob = node_get(&evil, &v.new_hash)};
     buf_init(&liar.request, TREE_REQUEST_MAX);
+    /* The honest source must respond within this time too. */
+    if (lie == SILENCE)
+        node_set_timeouts(&getter, 0, 3000);
     info = fetch(&v, from, 2);
     CHECK_EQ_U64(info->bytes_copied, 380 * TREE_GROUP);
     CHECK_EQ_U64(info->sources[0].err == ERR_MISMATCH, is_lie);

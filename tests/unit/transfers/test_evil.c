@@ -4,6 +4,7 @@
 #include "../../tools/evil.h"
 #include "crypto/tree.h"
 #include "nodes.h"
+#include "transfers/fetch.h"
 
 #define SIZE 1000003
 
@@ -12,11 +13,22 @@ static struct node node, good;
 static struct evil evil;
 static struct hash hash;
 
+__typeof__(fetch_new) __real_fetch_new, __wrap_fetch_new;
+
+/* The tests count the bytes of each source. On a busy machine, the scheduler would repeat the
+ * first source's slow request at the second one, so its allowance for that is used up. */
+enum err __wrap_fetch_new(const struct fetch_config *cfg, struct fetch **out)
+{
+    enum err e = __real_fetch_new(cfg, out);
+
+    if (e == ERR_OK)
+        (*out)->scheduler.twice = (*out)->scheduler.twice_max = 1;
+    return e;
+}
+
 static void tune(struct transfers_config *bc, struct quic_config *qc)
 {
     (void)qc;
-    bc->stall_timeout_ms = 600;
-    bc->connect_timeout_ms = 600;
     bc->max_blob_bytes = 100000000;
 }
 
@@ -50,7 +62,7 @@ static void close_all(bool with_good)
     world_close(&world);
 }
 
-static struct transfer_info *fetch(bool with_good)
+static uint64_t start(bool with_good)
 {
     struct node_addr sources[2];
     struct transfer_request rq = {
@@ -61,6 +73,37 @@ static struct transfer_info *fetch(bool with_good)
     CHECK_OK(node_addr_add(&sources[0], &evil.at));
     sources[1] = good.at;
     CHECK_OK(transfer_start(node.transfers, &rq, NULL, NULL, &id));
+    return id;
+}
+
+static struct transfer_info *fetch(bool with_good)
+{
+    return node_wait(&node, start(with_good));
+}
+
+static enum err get_access(const struct node_id *peer, const struct hash *h,
+                           bool with_children, void *verdict)
+{
+    return *(enum err *)verdict;
+}
+
+/* If the good source proved the size first, the other one's response would be discarded instead of
+ * verified. So the good source responds only after the other one is at fault. */
+static struct transfer_info *fetch_in_turn(void)
+{
+    static struct transfer_info info;
+    static enum err verdict;
+    uint64_t id;
+
+    verdict = ERR_AGAIN;
+    transfers_set_peers(
+        good.transfers,
+        &(struct transfers_peers){.may_read = get_access, .arg = &verdict});
+    id = start(true);
+    RUN_UNTIL(world.loop, node_has_ended(&node, id, &info) ||
+                              info.sources[0].error[0] != '\0');
+    verdict = ERR_OK;
+    transfers_check_access(good.transfers);
     return node_wait(&node, id);
 }
 
@@ -93,6 +136,8 @@ static void alone(enum evil_mode mode, uint64_t n, enum err want,
     struct transfer_info *info;
 
     open_all(mode, n, false);
+    if (want == ERR_TIMEOUT)
+        node_set_timeouts(&node, 0, 600);
     info = fetch(false);
     CHECK_EQ_U64(info->state, TRANSFER_FAILED);
     if (strstr(info->error, says) == NULL)
@@ -115,7 +160,10 @@ static void then_good(enum evil_mode mode, uint64_t n, uint64_t from_evil)
     struct transfer_info *info;
 
     open_all(mode, n, true);
-    info = fetch(true);
+    /* The good source must respond within this time too. */
+    if (mode == EVIL_SILENT || mode == EVIL_SILENT_AFTER)
+        node_set_timeouts(&node, 0, 3000);
+    info = mode == EVIL_WRONG_SIZE ? fetch_in_turn() : fetch(true);
     if (info->state != TRANSFER_COMPLETED)
         test_fail(__FILE__, __LINE__, "not completed: %s", info->error);
     node_check_holds(&node, &hash, SIZE, 1);
@@ -268,7 +316,9 @@ TEST(evil, a_node_that_is_not_there_is_unreachable)
     open_all(EVIL_HONEST, 0, true);
     quic_close(evil.quic, evil_gone, &evil.gone);
     RUN_UNTIL(world.loop, evil.gone);
+    node_set_timeouts(&node, 600, 0);
     info = fetch(false);
+    node_set_timeouts(&node, 0, 0);
     CHECK_EQ_U64(info->state, TRANSFER_FAILED);
     CHECK(info->err == ERR_TIMEOUT || info->err == ERR_UNREACHABLE);
     CHECK(strstr(info->error, "cannot connect") != NULL);

@@ -42,19 +42,12 @@ static void did(const struct node_id *peer, enum err what, void *arg)
 static const struct transfers_peers hooks = {
     .find = find, .did = did, .arg = &knows};
 
-static void tune(struct transfers_config *bc, struct quic_config *qc)
-{
-    (void)qc;
-    bc->stall_timeout_ms = 600;
-    bc->connect_timeout_ms = 600;
-}
-
 static void open_two(void)
 {
     knows = (struct knows){0};
     world_open(&world);
-    node_open_tuned(&a, &world, 1, tune);
-    node_open_tuned(&b, &world, 2, tune);
+    node_open(&a, &world, 1);
+    node_open(&b, &world, 2);
     transfers_set_peers(b.transfers, &hooks);
     knows.node = a.at;
 }
@@ -142,10 +135,12 @@ static void moves(bool says_goodbye)
     id = node_start(&b, &h, false, &from, 1);
     RUN_UNTIL(world.loop, has_some(id, info));
     CHECK_EQ_U64(info->state, TRANSFER_RUNNING);
+    node_set_timeouts(&b, 600, 0);
     move(&a, says_goodbye);
     /* It takes a while until the new address is known. */
     until = knows.asked + 2;
     RUN_UNTIL(world.loop, knows.asked >= until);
+    node_set_timeouts(&b, 0, 0);
     knows.node = a.at;
     free(info);
     info = node_wait(&b, id);
@@ -250,8 +245,8 @@ TEST(peers, streams_on_an_adopted_connection_are_served)
 
     open_two();
     h = node_add_made(&a, SIZE, 1);
-    CHECK_OK(quic_dial(a.quic, &b.at.id, b.at.addrs, b.at.len, BLOBS_ALPN, 5000,
-                       on_adopted, &ad, NULL));
+    CHECK_OK(quic_dial(a.quic, &b.at.id, b.at.addrs, b.at.len, BLOBS_ALPN,
+                       UNTIL_MS, on_adopted, &ad, NULL));
     RUN_UNTIL(world.loop, ad.is_there);
     transfers_adopt(a.transfers, ad.c);
     transfers_adopt(a.transfers, ad.c); /* harmless */

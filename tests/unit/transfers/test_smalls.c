@@ -282,13 +282,6 @@ TEST(smalls, those_that_are_in_the_stores_hands_hear_as_well)
 
 /* ---- peers that misbehave -----------------------------------------------*/
 
-static void tune(struct transfers_config *bc, struct quic_config *qc)
-{
-    (void)qc;
-    bc->stall_timeout_ms = 600;
-    bc->connect_timeout_ms = 600;
-}
-
 /* One blob of so many bytes, asked of an evil peer; then the next, of a good
  * one. */
 static void ask_evil(enum evil_mode mode, uint64_t n, size_t size, enum err e)
@@ -298,13 +291,16 @@ static void ask_evil(enum evil_mode mode, uint64_t n, size_t size, enum err e)
     struct node_addr from;
     struct hash h;
 
-    open_nodes(tune);
+    open_nodes(NULL);
     CHECK_OK(evil_set_blob(&evil, make_bytes(size, 1), size));
     CHECK_OK(evil_open(&evil, world.loop, 4, "127.0.0.1:0", &em));
     node_addr_init(&from, &evil.key.id);
     CHECK_OK(node_addr_add(&from, &evil.at));
+    if (e == ERR_TIMEOUT)
+        node_set_timeouts(&b, 0, 600);
     want(&evil.hash, &from);
     await_all();
+    node_set_timeouts(&b, 0, 0);
     if (tally.ended[e] != 1)
         test_fail(__FILE__, __LINE__, "mode %d did not end with %s", mode,
                   err_name(e));
@@ -344,7 +340,8 @@ TEST(smalls, who_is_not_there_ends_all_that_wait_for_it)
     struct node_addr nowhere;
     struct addr at;
 
-    open_nodes(tune);
+    open_nodes(NULL);
+    node_set_timeouts(&b, 600, 0);
     node_addr_init(&nowhere, &c.key.id);
     CHECK_OK(addr_parse("127.0.0.1:1", &at, NULL));
     CHECK_OK(node_addr_add(&nowhere, &at));

@@ -24,6 +24,12 @@ static void tune_attempts(struct transfers_config *bc, struct quic_config *qc)
     bc->retry_max_ms = 40;
 }
 
+static void tune_live_peer(struct transfers_config *bc, struct quic_config *qc)
+{
+    tune_attempts(bc, qc);
+    bc->connect_timeout_ms = UNTIL_MS;
+}
+
 static void tune_patient(struct transfers_config *bc, struct quic_config *qc)
 {
     tune_attempts(bc, qc);
@@ -376,7 +382,7 @@ TEST(transfer_queue, who_lacks_it_is_not_asked_again)
     struct hash h = {{5}};
     struct transfer_info *info;
 
-    open_two(tune_attempts);
+    open_two(tune_live_peer);
     info = node_wait(&b, start(&h, &a.at, PRIORITY_NORMAL));
     CHECK_EQ_U64(info->state, TRANSFER_FAILED);
     CHECK_ERR(info->err, ERR_NOT_FOUND);
