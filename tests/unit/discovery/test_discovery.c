@@ -312,9 +312,11 @@ TEST(discovery, a_sighting_without_further_word_expires)
     struct world w;
 
     world_start(&w);
-    see(1, "192.0.2.1:1", "", 1);
+    see(1, "192.0.2.1:1", "", 0);
     see(2, "192.0.2.1:1", "", 0);
     expect(&w, "seen lan\nseen lan\n");
+    /* Only now, or it could expire before the listener has heard of it. */
+    see(1, "192.0.2.1:1", "", 1);
     for (int i = 0; i < 100 && w.trace[0] == '\0'; i++)
         loop_run_once(w.loop, 1000);
     expect(&w, "lost lan\n");

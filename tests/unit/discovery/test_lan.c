@@ -9,7 +9,7 @@
 #include "crypto/key.h"
 #include "discovery/discovery_int.h"
 #include "discovery/lan_wire.h"
-#include "test.h"
+#include "until.h"
 
 #define ROUNDS 200 /* of a loop, before a test gives up */
 
@@ -220,7 +220,9 @@ TEST(lan, datagrams_beyond_the_ceiling_are_counted_and_not_read)
     interface = "lo";
     CHECK_OK(loop_new(&l));
     start(l, &a, 1, ntohs(group.sin_port));
-    for (int i = 0; i < ROUNDS && limit == 0; i++) {
+    /* The ceiling is a rate, which a busy machine may not reach at once. */
+    for (uint64_t end = clock_mono_ms() + UNTIL_MS;
+         limit == 0 && clock_mono_ms() < end;) {
         for (int k = 0; k < 50; k++)
             send_to(fd, &group, "?", 1);
         loop_run_once(l, 0);

@@ -556,12 +556,15 @@ TEST(peers, quality_is_measured_and_sampled)
     RUN_UNTIL(w.loop, r.is_there);
     RUN_UNTIL(w.loop, peers_samples(a.peers, &b.key.id, s, 60) >= 2);
     p = peers_get(a.peers, &b.key.id);
+    /* Both samples can be older than the last pings. */
+    RUN_UNTIL(w.loop,
+              p->quality.tx_bytes > 500000 && p->quality.rx_bytes > 500000);
     CHECK(p->quality.rtt_us > 0 && p->quality.cwnd > 0);
-    CHECK(p->quality.tx_bytes > 500000 && p->quality.rx_bytes > 500000);
     CHECK(p->quality.loss == 0.0);
     CHECK(p->quality.rx_bps[2] > 0);
-    CHECK(peer_score(p) > 0.9);
     CHECK(s[0].wall_ms < s[1].wall_ms);
+    /* A stall of the test lengthens the round trips for a while. */
+    RUN_UNTIL(w.loop, peer_score(p) > 0.9);
     close_two();
 }
 

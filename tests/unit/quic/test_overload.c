@@ -81,6 +81,7 @@ TEST(overload, a_node_that_is_behind_postpones_circuits_for_a_limited_time)
     quic_set_detour(p->a.q, &(struct quic_detour){.find = find_circuit,
                                                   .send = count_datagram,
                                                   .arg = &sent});
+    p->a.q->behind_until_ms = 0; /* the handshake may have been late */
     CHECK(!is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS));
     CHECK(!quic_is_behind(p->a.q));
     CHECK(!is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS + 1));

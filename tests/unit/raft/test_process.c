@@ -51,14 +51,15 @@ static enum frame_type receive_any_frame(void)
     return (enum frame_type)head[4];
 }
 
-/* The type of the next frame, other than a message, a state or a line of the log. */
+/* The type of the next frame, other than those that the process can send at any time. */
 static enum frame_type receive_frame(void)
 {
     enum frame_type type;
 
     do
         type = receive_any_frame();
-    while (type == FRAME_SEND || type == FRAME_STATE || type == FRAME_LOG);
+    while (type == FRAME_SEND || type == FRAME_STATE || type == FRAME_LOG ||
+           type == FRAME_LOSSES);
     return type;
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/loop.h"
 #include "base/workers.h"
-#include "test.h"
+#include "until.h"
 
 #define DAY_S UINT64_C(86400)
 #define NOW_S (20000 * DAY_S) /* midnight */
@@ -36,6 +36,27 @@ static void stop(void)
     loop_free(loop);
 }
 
+static bool is_saved;
+
+static void do_nothing(struct work *w)
+{
+}
+
+static void note_saved(struct work *w)
+{
+    is_saved = true;
+}
+
+/* A minute is not saved while the previous write runs. The only worker takes its jobs in order. */
+static void await_save(void)
+{
+    static struct work last = {.run = do_nothing, .done = note_saved};
+
+    is_saved = false;
+    workers_submit(workers, &last);
+    RUN_UNTIL(loop, is_saved);
+}
+
 /* Sample every two seconds, receiving 100 bytes per second and sending one. */
 static void run(uint64_t from_s, uint64_t to_s)
 {
@@ -46,8 +67,8 @@ static void run(uint64_t from_s, uint64_t to_s)
         total.received += 200;
         total.sent += 2;
         total.blobs_in += 100;
-        /* Let the worker save each completed minute. */
-        loop_run_once(loop, s > from_s && s % 60 < 2 ? 1000 : 0);
+        if (s == from_s || s % 60 < 2)
+            await_save();
     }
 }
 

@@ -106,6 +106,7 @@ TEST(transfers, what_waits_for_a_slow_machine_has_a_ceiling)
 
         id[i] = node_start(&b, &h, false, &from, 1);
     }
+    RUN_UNTIL(world.loop, b.transfers->runs.pending > RUNS_EAGER_ALL / 2);
     fill_up(&b.transfers->runs);
     CHECK(b.transfers->runs.pending > RUNS_EAGER_ALL / 2);
     CHECK(b.transfers->runs.pending <= most);
