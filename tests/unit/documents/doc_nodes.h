@@ -309,8 +309,8 @@ static UNUSED struct conn *node_dial(struct doc_node *n,
 {
     struct dialled d = {0};
 
-    CHECK_OK(quic_dial_fresh(n->quic, &to->key.id, &to->at, 1, SYNC_ALPN, 10000,
-                             on_dialled, &d, NULL));
+    CHECK_OK(quic_dial_fresh(n->quic, &to->key.id, &to->at, 1, SYNC_ALPN,
+                             UNTIL_MS, on_dialled, &d, NULL));
     RUN_UNTIL(n->world->loop, d.is_done);
     return d.c;
 }

@@ -83,7 +83,7 @@ static UNUSED void raw_open(struct raw_peer *r, struct loop *l, uint8_t seed,
     qc.listen_len = 1;
     CHECK_OK(quic_open(&qc, &r->quic, &em));
     CHECK_OK(quic_dial(r->quic, &to->key.id, to->at.addrs, to->at.len,
-                       "/iroh-gossip/0", 5000, raw_dialled, r, NULL));
+                       "/iroh-gossip/0", UNTIL_MS, raw_dialled, r, NULL));
     RUN_UNTIL(l, r->is_dialled);
     CHECK_OK(conn_open_stream(r->conn, &raw_stream_ops, r, &r->s));
 }

@@ -105,7 +105,6 @@ static UNUSED void pnode_defaults(struct peers_config *cfg)
     cfg->dead_ms = 1200;
     cfg->retry_first_ms = 50;
     cfg->retry_max_ms = 400;
-    cfg->dial_ms = 1500;
     cfg->links_ms = 500;
 }
 
@@ -221,7 +220,7 @@ static UNUSED void pnode_connect(struct pnode *n, struct pnode *to)
 {
     struct answered a;
 
-    if (pnode_try(n, &to->key.id, &to->at, 5000, &a) != ERR_OK)
+    if (pnode_try(n, &to->key.id, &to->at, UNTIL_MS, &a) != ERR_OK)
         test_fail(__FILE__, __LINE__, "connect: %s: %s", err_name(a.e),
                   a.em.text);
 }

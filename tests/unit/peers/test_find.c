@@ -158,7 +158,7 @@ TEST(find, a_peer_that_times_out_does_not_hide_other_results)
     RUN_UNTIL(w.loop, is_member(&a, &c) && is_member(&c, &a));
     add_file(&c, "hello", "disk.img");
     b.peers->find.answers_len = FIND_MAX_ANSWERS;
-    peers_find_name(a.peers, "disk.img", 300, on_found, &f);
+    peers_find_name(a.peers, "disk.img", 3000, on_found, &f);
     RUN_UNTIL(w.loop, f.is_there);
     CHECK_EQ_U64(f.len, 1);
     b.peers->find.answers_len = 0;

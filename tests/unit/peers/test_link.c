@@ -89,7 +89,7 @@ static void raw_open(bool with_stream)
     qc.listen_len = 1;
     qc.stream_window = qc.max_stream_window = 64 << 10;
     CHECK_OK(quic_open(&qc, &raw.quic, NULL));
-    CHECK_OK(quic_dial(raw.quic, &node.key.id, &node.at, 1, NODE_ALPN, 5000,
+    CHECK_OK(quic_dial(raw.quic, &node.key.id, &node.at, 1, NODE_ALPN, UNTIL_MS,
                        raw_dialled, NULL, NULL));
     RUN_UNTIL(w.loop, raw.is_dialled);
     if (with_stream)

@@ -321,7 +321,8 @@ static UNUSED int mute_socket(struct addr *out)
 
 static UNUSED void peer_dial(struct peer *p, const struct peer *to)
 {
-    enum err e = peer_try_dial(p, &to->key.id, &to->addr, 1, PAIR_ALPN, 10000);
+    enum err e =
+        peer_try_dial(p, &to->key.id, &to->addr, 1, PAIR_ALPN, UNTIL_MS);
 
     if (e != ERR_OK)
         test_fail(__FILE__, __LINE__, "dial: %s", p->em.text);

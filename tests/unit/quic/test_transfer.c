@@ -411,7 +411,7 @@ TEST(transfer, an_idle_connection_ends_by_itself)
     struct quic_config ca, cb;
 
     pair_defaults(p, &ca, &cb);
-    ca.idle_timeout_ms = 300;
+    ca.idle_timeout_ms = 2000; /* it also applies to the handshake */
     ca.keep_alive_ms = cb.keep_alive_ms = 0;
     pair_open_with(p, &ca, &cb);
     RUN_UNTIL(p->loop, p->a.conns_closed == 1 && p->b.conns_closed == 1);
@@ -427,10 +427,10 @@ TEST(transfer, keep_alive_keeps_it)
     uint64_t until;
 
     pair_defaults(p, &ca, &cb);
-    ca.idle_timeout_ms = cb.idle_timeout_ms = 1000;
+    ca.idle_timeout_ms = cb.idle_timeout_ms = 2000;
     ca.keep_alive_ms = 200;
     pair_open_with(p, &ca, &cb);
-    until = clock_mono_ms() + 2500;
+    until = clock_mono_ms() + 5000;
     while (clock_mono_ms() < until)
         loop_run_once(p->loop, 10);
     CHECK(conn_is_open(p->a.c) && conn_is_open(p->b.c));

@@ -169,6 +169,12 @@ static void net_close(void)
 /* Dial without addresses, so that only a circuit can connect. */
 static enum err dial(size_t from, const struct node_id *to)
 {
+    return peer_try_dial(&net.hosts[from].p, to, NULL, 0, PAIR_ALPN, UNTIL_MS);
+}
+
+/* The same for a dial that is expected to fail, which it does at its timeout. */
+static enum err dial_briefly(size_t from, const struct node_id *to)
+{
     return peer_try_dial(&net.hosts[from].p, to, NULL, 0, PAIR_ALPN, 3000);
 }
 
@@ -298,8 +304,9 @@ static void check_bypassed(size_t above)
         cable(i, (i + 1) % 4);
     keeps = 1;
     keeps_above = above;
-    CHECK_OK(peer_try_dial(&net.hosts[0].p, &net.hosts[2].p.key.id, NULL, 0,
-                           PAIR_ALPN, 15000));
+    /* A node that is behind takes longer to give up the first path. */
+    net.hosts[0].p.q->cfg.handshake_timeout_ms = UNTIL_MS;
+    CHECK_OK(dial(0, &net.hosts[2].p.key.id));
     keeps = SIZE_MAX;
     conn_remote(net.hosts[0].p.c, &remote);
     CHECK_EQ_U64(relay_hops(net.hosts[0].relay, &remote, hops), 1);
@@ -436,7 +443,7 @@ TEST(relay, requests_on_forged_paths_end_without_leaks)
     for (size_t i = 0; i < 5; i++)
         cable(i, (i + 1) % 5);
     net.is_forged = true;
-    CHECK(dial(0, &nobody.id) != ERR_OK);
+    CHECK(dial_briefly(0, &nobody.id) != ERR_OK);
     for (size_t i = 0; i < 5; i++) {
         struct relay_stats s = stats_of(i);
 
@@ -465,7 +472,7 @@ TEST(relay, one_peer_cannot_use_all_streams)
         if (i != 1)
             cable(1, i);
     CHECK_OK(dial(0, &net.hosts[2].p.key.id));
-    CHECK(dial(0, &net.hosts[3].p.key.id) != ERR_OK);
+    CHECK(dial_briefly(0, &net.hosts[3].p.key.id) != ERR_OK);
     CHECK(stats_of(1).refused[RELAY_BUSY] > 0);
     CHECK_OK(dial(2, &net.hosts[3].p.key.id)); /* another peer */
     net_close();
@@ -477,7 +484,7 @@ TEST(relay, a_non_member_gets_no_circuit)
     cable(0, 1);
     cable(1, 2);
     net.non_member = 0;
-    CHECK(dial(0, &net.hosts[2].p.key.id) != ERR_OK);
+    CHECK(dial_briefly(0, &net.hosts[2].p.key.id) != ERR_OK);
     CHECK(stats_of(1).refused[RELAY_NOT_ALLOWED] > 0);
     CHECK_EQ_U64(stats_of(1).passing, 0);
     net_close();

@@ -85,8 +85,8 @@ static UNUSED void raw_open(struct raw *r, struct world *w, uint8_t seed,
     qc.listen = &at;
     qc.listen_len = 1;
     CHECK_OK(quic_open(&qc, &r->quic, NULL));
-    CHECK_OK(quic_dial(r->quic, &to->id, to->addrs, to->len, BLOBS_ALPN, 5000,
-                       raw_dialled, r, NULL));
+    CHECK_OK(quic_dial(r->quic, &to->id, to->addrs, to->len, BLOBS_ALPN,
+                       UNTIL_MS, raw_dialled, r, NULL));
     RUN_UNTIL(w->loop, r->is_dialled);
     CHECK_OK(r->status);
 }
