@@ -9,9 +9,9 @@ static struct node a, b;
 
 static void tune_one(struct transfers_config *bc, struct quic_config *qc)
 {
-    (void)qc;
     bc->max_active = 1;
-    bc->connect_timeout_ms = 60000;
+    /* block() lasts only as long as both. */
+    bc->connect_timeout_ms = qc->handshake_timeout_ms = 60000;
 }
 
 static void tune_attempts(struct transfers_config *bc, struct quic_config *qc)
