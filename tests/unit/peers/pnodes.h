@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/workers.h"
-#include "peers/peers.h"
+#include "peers/peers_int.h"
 #include "quic/conn.h"
 #include "quic/endpoint.h"
 #include "quic/endpoint_int.h"
@@ -108,7 +108,8 @@ static UNUSED void pnode_defaults(struct peers_config *cfg)
     cfg->links_ms = 500;
 }
 
-static UNUSED void pnode_start(struct pnode *n)
+/* On return, the node has yet to read its peers from the store. */
+static UNUSED void pnode_begin_start(struct pnode *n)
 {
     struct store_config sc = {.dir = n->dir,
                               .loop = n->world->loop,
@@ -127,6 +128,12 @@ static UNUSED void pnode_start(struct pnode *n)
     CHECK_OK(peers_new(&n->cfg, &n->peers));
     peers_listen(n->peers, on_news, n);
     pnode_listen(n);
+}
+
+static UNUSED void pnode_start(struct pnode *n)
+{
+    pnode_begin_start(n);
+    RUN_UNTIL(n->world->loop, n->peers->is_online);
 }
 
 static UNUSED void pnode_init(struct pnode *n, struct pworld *w, uint8_t seed)

@@ -131,6 +131,8 @@ TEST(clones, a_node_that_is_to_connect_to_its_own_id_finds_out_who_is_there)
     pnode_open(&b, &w, 1);
     CHECK_ERR(pnode_try(&a, &a.key.id, &a.at, 5000, &res), ERR_INVALID);
     CHECK_STR(res.em.text, "that id belongs to this node itself");
+    /* The end of this connection would also end the next request. */
+    RUN_UNTIL(w.loop, list_is_empty(&a.peers->links));
     CHECK(!knows_clone_at(&a, &a.at));
     CHECK_ERR(pnode_try(&a, &a.key.id, &b.at, 5000, &res), ERR_INVALID);
     CHECK(strstr(res.em.text, "has the same key") != NULL);

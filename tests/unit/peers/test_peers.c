@@ -46,6 +46,16 @@ TEST(peers, two_nodes_connect_and_know_each_other)
     close_two();
 }
 
+TEST(peers, a_peer_can_be_added_before_the_saved_ones_are_read)
+{
+    world_open(&w);
+    pnode_open(&b, &w, 2);
+    pnode_init(&a, &w, 1);
+    pnode_begin_start(&a);
+    pnode_connect(&a, &b);
+    close_two();
+}
+
 TEST(peers, adding_one_that_is_connected_is_fine)
 {
     open_two();
@@ -203,7 +213,7 @@ TEST(peers, we_ourselves_are_no_peer)
     struct answered r;
 
     open_two();
-    CHECK_ERR(pnode_try(&a, &a.key.id, &a.at, 400, &r), ERR_INVALID);
+    CHECK_ERR(pnode_try(&a, &a.key.id, &a.at, UNTIL_MS, &r), ERR_INVALID);
     CHECK_ERR(peers_ban(a.peers, &a.key.id, true), ERR_INVALID);
     CHECK(peers_get(a.peers, &a.key.id) == NULL);
     close_two();
@@ -235,7 +245,7 @@ TEST(peers, a_banned_peer_is_neither_dialled_nor_let_in)
     open_two();
     CHECK_OK(peers_ban(b.peers, &a.key.id, true));
     CHECK_ERR(pnode_try(&b, &a.key.id, &a.at, 400, &r), ERR_ACCESS);
-    CHECK_ERR(pnode_try(&a, &b.key.id, &b.at, 3000, &r), ERR_REFUSED);
+    CHECK_ERR(pnode_try(&a, &b.key.id, &b.at, UNTIL_MS, &r), ERR_REFUSED);
     CHECK(strstr(r.em.text, "banned") != NULL);
     CHECK(pnode_state(&b, &a) != PEER_CONNECTED);
     CHECK_OK(peers_ban(b.peers, &a.key.id, false));
@@ -377,8 +387,8 @@ TEST(peers, a_ban_survives_a_restart)
     open_two();
     CHECK_OK(peers_ban(b.peers, &a.key.id, true));
     pnode_stop(&b, false);
-    pnode_start(&b);
-    CHECK_ERR(pnode_try(&a, &b.key.id, &b.at, 3000, &r), ERR_REFUSED);
+    pnode_begin_start(&b);
+    CHECK_ERR(pnode_try(&a, &b.key.id, &b.at, UNTIL_MS, &r), ERR_REFUSED);
     CHECK(peers_get(b.peers, &a.key.id)->is_banned);
     close_two();
 }
@@ -513,7 +523,6 @@ TEST(peers, a_question_without_peers_ends_at_once)
     uint64_t begun;
 
     open_two();
-    loop_run_once(w.loop, 5);
     begun = clock_mono_ms();
     pnode_ask(&a, &h, 2 * UNTIL_MS, &r); /* the timeout cannot end it in time */
     RUN_UNTIL(w.loop, r.is_there);

@@ -5,6 +5,7 @@
 
 #include "peers/peers_int.h"
 #include "pnodes.h"
+#include "quic/endpoint_int.h"
 
 static struct pworld w;
 
@@ -71,7 +72,11 @@ TEST(strangers, a_node_with_a_different_secret_is_refused_in_both_directions)
     struct pnode a, b;
 
     world_open(&w);
-    open_with(&a, 1, "ours");
+    pnode_init(&a, &w, 1);
+    a.cfg.cluster_secret = "ours";
+    /* During another dial by `a`, its greeting makes `b` count it as connected. */
+    a.cfg.retry_first_ms = a.cfg.retry_max_ms = 10 * UNTIL_MS;
+    pnode_start(&a);
     open_with(&b, 2, "theirs");
     peers_seen_at(a.peers, &b.at, 1);
     RUN_UNTIL(w.loop,
@@ -188,6 +193,9 @@ TEST(strangers, only_a_bounded_number_of_addresses_is_dialled)
     CHECK_EQ_U64(a.peers->strangers.len, 512);
     RUN_UNTIL(w.loop, a.peers->strangers.dials > 0);
     CHECK_EQ_U64(a.peers->strangers.dials, 8);
+    /* After a stall of the test, the node would allow fewer dials than that. */
+    loop_run_once(w.loop, 0);
+    a.quic->behind_until_ms = 0;
     pnode_connect(&a, &b);
     pnode_close(&a);
     pnode_close(&b);
