@@ -286,14 +286,18 @@ static UNUSED struct transfer_info *node_wait(struct node *n, uint64_t id)
     return info;
 }
 
-static UNUSED void node_fetch(struct node *n, const struct hash *h,
-                              bool is_sequence, struct node *from)
+static UNUSED void node_complete(struct node *n, uint64_t id)
 {
-    struct transfer_info *info =
-        node_wait(n, node_start(n, h, is_sequence, &from, 1));
+    struct transfer_info *info = node_wait(n, id);
 
     if (info->state != TRANSFER_COMPLETED)
         test_fail(__FILE__, __LINE__, "transfer %s: %s",
                   transfer_state_name(info->state), info->error);
     free(info);
+}
+
+static UNUSED void node_fetch(struct node *n, const struct hash *h,
+                              bool is_sequence, struct node *from)
+{
+    node_complete(n, node_start(n, h, is_sequence, &from, 1));
 }

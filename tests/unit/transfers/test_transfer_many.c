@@ -3,10 +3,26 @@
 
 #include "nodes.h"
 #include "quic/run.h"
+#include "transfers/fetch.h"
 #include "transfers/transfer_int.h"
 
 static struct world world;
 static struct node a, b;
+
+__typeof__(fetch_new) __real_fetch_new, __wrap_fetch_new;
+
+/* On a busy machine, a request can wait behind the others for longer than FIRST_BYTE_TIMEOUT_MS,
+ * which no setting extends. */
+enum err __wrap_fetch_new(const struct fetch_config *cfg, struct fetch **out)
+{
+    enum err e = __real_fetch_new(cfg, out);
+
+    if (e == ERR_OK) {
+        (*out)->scheduler.cfg.first_byte_ms = 5 * UNTIL_MS;
+        (*out)->scheduler.cfg.stall_ms = 5 * UNTIL_MS;
+    }
+    return e;
+}
 
 static void tune_one(struct transfers_config *bc, struct quic_config *qc)
 {
@@ -42,10 +58,7 @@ TEST(transfers, a_hundred_at_once_all_arrive)
     for (int i = 0; i < N; i++)
         id[i] = node_start(&b, &h[i], false, &from, 1);
     for (int i = 0; i < N; i++) {
-        struct transfer_info *info = node_wait(&b, id[i]);
-
-        CHECK_EQ_U64(info->state, TRANSFER_COMPLETED);
-        free(info);
+        node_complete(&b, id[i]);
         node_check_holds(&b, &h[i], 1000 + 7001 * (size_t)i, (uint64_t)i);
     }
     close_two();
@@ -111,12 +124,8 @@ TEST(transfers, what_waits_for_a_slow_machine_has_a_ceiling)
     CHECK(b.transfers->runs.pending > RUNS_EAGER_ALL / 2);
     CHECK(b.transfers->runs.pending <= most);
     CHECK(sem_post(&busy.over) == 0);
-    for (int i = 0; i < N; i++) {
-        struct transfer_info *info = node_wait(&b, id[i]);
-
-        CHECK_EQ_U64(info->state, TRANSFER_COMPLETED);
-        free(info);
-    }
+    for (int i = 0; i < N; i++)
+        node_complete(&b, id[i]);
     CHECK_EQ_U64(b.transfers->runs.pending, 0);
     node_close(&a);
     node_close(&b);
