@@ -68,14 +68,20 @@ TEST(exclude, many_wildcards_terminate)
 
 /* ---- the comparison with rsync ---- */
 
-static void run_shell(char *script)
+static bool succeeds(char *script)
 {
     char *argv[] = {(char[]){"sh"}, (char[]){"-ec"}, script, NULL};
     int status;
     pid_t pid;
 
     CHECK(posix_spawnp(&pid, "sh", NULL, NULL, argv, environ) == 0);
-    CHECK(waitpid(pid, &status, 0) == pid && status == 0);
+    CHECK(waitpid(pid, &status, 0) == pid);
+    return status == 0;
+}
+
+static void run_shell(char *script)
+{
+    CHECK(succeeds(script));
 }
 
 static void write_rule(FILE *f)
@@ -162,6 +168,8 @@ TEST(exclude, generated_files_select_the_same_paths_as_rsync)
 {
     int refused = 0;
 
+    if (!succeeds((char[]){"command -v rsync >/dev/null"}))
+        test_skip("not installed: rsync");
     CHECK(chdir(test_dir()) == 0);
     run_shell((char[]){
         "mkdir lists out site; cd site; "
