@@ -23,10 +23,13 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      # Debian 12 with git, without which the checkout would have no history.
-      image: buildpack-deps:bookworm-scm
+      # Debian 13, because the tests and the linters need Node.js 20. This image has git, without
+      # which the checkout would have no history.
+      image: buildpack-deps:trixie-scm
       # The tests create network namespaces, mount file systems, and run programs in /dev/shm.
       options: --privileged --init --tmpfs /dev/shm:exec,size=8g
+      # The container's own /dev would lack the loop devices and partitions that the tests create.
+      volumes: ["/dev:/dev"]
     env:
       # The checkout belongs to another user than the container's root.
       GIT_CONFIG_COUNT: 1
