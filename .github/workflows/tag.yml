@@ -24,6 +24,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      # The bundle contains the installed libraries, and the image may predate a security update.
+      - run: |
+          apt-get -q --error-on=any update
+          DEBIAN_FRONTEND=noninteractive apt-get -q -y dist-upgrade
       # This part builds the bundle for amd64, and fails if a library lacks a security update.
       - run: scripts/check-release updates
       - run: scripts/package --bundle --arch arm64
