@@ -212,6 +212,10 @@ static const char *tsig_error_text(const ldns_pkt *response)
     const ldns_rdf *error =
         tsig != NULL ? ldns_rr_rdf(tsig, TSIG_ERROR_FIELD) : NULL;
 
+    /* Knot 3.4 omits the TSIG record, and with it BADKEY, if it does not know the key. */
+    if (tsig == NULL && ldns_pkt_get_rcode(response) == LDNS_RCODE_NOTAUTH)
+        return "it has no key with that name and algorithm, does not allow the "
+               "key to update the zone, or does not serve the zone (NOTAUTH)";
     if (error == NULL || ldns_rdf_size(error) != sizeof(uint16_t))
         return NULL;
     switch (ldns_rdf2native_int16(error)) {
