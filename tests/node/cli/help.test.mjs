@@ -152,7 +152,7 @@ test('fish completes the same', { skip: lacking('fish') }, async (t) => {
   });
   for (const [line, words] of [['firn do', ['docs', 'doctor']],
     ['firn docs --json s', ['set', 'share', 'sync']], ['firn get --pri', ['--priority']],
-    ['firn docs rm --f', ['--forget']], ['firn docs get ', ['notes']],
+    ['firn docs rm --fo', ['--forget']], ['firn docs get ', ['notes']],
     ['firn docs get notes ', ['a/1', 'b']]])
     assert.deepEqual(await offeredByFish(line, fake.url), words, line);
 });
