@@ -52,6 +52,19 @@ function newDevice(scope, bytes = Buffer.alloc(SIZE, OLD), ...options) {
   return { path, file, stored: () => readFileSync(file) };
 }
 
+/** A device with one partition of 4 MiB. partx registers it if the kernel cannot read an MBR. */
+function newPartitionedDevice(scope) {
+  const bytes = Buffer.alloc(SIZE, OLD).fill(0, 0, 512);
+  const ENTRY = 446;
+  bytes[ENTRY + 4] = 0x83; // the type: Linux
+  bytes.writeUInt32LE(2048, ENTRY + 8); // the first sector
+  bytes.writeUInt32LE(8192, ENTRY + 12); // the number of sectors
+  bytes.writeUInt16LE(0xaa55, 510);
+  const device = newDevice(scope, bytes, '--partscan');
+  run('partx', '--update', device.path);
+  return device;
+}
+
 /** Mounts read-only, so that the file system does not change the device. */
 function mountNew(scope, path) {
   const dir = tempDir(scope);
@@ -126,10 +139,11 @@ describe('block devices', { skip: skip || lacking('qemu-img', 'qemu-io', 'mkfs.e
     writeFileSync(join(dir, 'gpt'), gpt);
     await add('gpt:1', join(dir, 'gpt'));
     const write = async (path) => (await atlas.succeed(get('gpt:1', path, '--force', '-q'))).err;
-    const { path } = newDevice(s, undefined, '--partscan');
-    run('addpart', path, '1', '4096', '2048');
+    const { path } = newPartitionedDevice(s);
+    const partition = `/sys/class/block/${basename(path)}p1`;
+    assert.ok(existsSync(partition));
     assert.equal(await write(path), '');
-    assert.ok(!existsSync(`/sys/class/block/${basename(path)}p1`));
+    assert.ok(!existsSync(partition));
     assert.match(await write(newDevice(s, undefined, '--sector-size', '4096').path),
       /^Warning: .* assumes sectors of 512 bytes, but .* has sectors of 4096 bytes/);
   });
@@ -179,8 +193,7 @@ describe('block devices', { skip: skip || lacking('qemu-img', 'qemu-io', 'mkfs.e
   });
 
   withDevices('a disk with a partition in use is left untouched', async (s) => {
-    const device = newDevice(s, undefined, '--partscan');
-    run('addpart', device.path, '1', '2048', '8192');
+    const device = newPartitionedDevice(s);
     const partition = `${device.path}p1`;
     await until('the partition appears', () => existsSync(partition));
     const fd = openSync(partition, 'r+');
