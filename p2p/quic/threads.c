@@ -312,7 +312,11 @@ static void *thread_main(void *loop)
 
 static void on_child_closed(void *arg)
 {
-    ((struct quic_thread *)arg)->q = NULL;
+    struct quic_thread *t = arg;
+
+    /* Since libuv 1.45, timers run after the close callbacks of the same round. */
+    timer_stop(t->tick);
+    t->q = NULL;
 }
 
 /* The thread is not running, so the caller may run its loop. */
