@@ -3,7 +3,7 @@
 #     docker build -f docker/Dockerfile -t firn .
 #
 # docs/containers.md says how to run it.
-ARG BASE=docker.io/library/debian:bookworm-slim
+ARG BASE=docker.io/library/debian:trixie-slim
 
 FROM $BASE AS build
 WORKDIR /src
@@ -11,9 +11,7 @@ COPY scripts/install-deps scripts/
 RUN scripts/install-deps build
 RUN apt-get install -q -y --no-install-recommends ca-certificates
 COPY . .
-# The shared libarchive would add ICU, which has 36 MB.
-RUN cmake --preset run -DFIRN_STATIC_ARCHIVE=ON && scripts/build run && \
-    DESTDIR=/out cmake --install build/run --prefix /usr --strip
+RUN scripts/build run && DESTDIR=/out cmake --install build/run --prefix /usr --strip
 # The packages whose libraries the programs load. dpkg lists some libraries in /lib and
 # others in /usr/lib, so the patterns match both. A pipe would hide a failed lookup.
 RUN ldd /out/usr/bin/* >/libraries && \
@@ -22,8 +20,6 @@ RUN ldd /out/usr/bin/* >/libraries && \
     awk -F: '!/^diversion / && !seen[$1]++ { print $1 }' /owners >/packages
 
 FROM $BASE
-# With the source of backports, which install-deps adds for ngtcp2 and libraft.
-COPY --from=build /etc/apt /etc/apt
 COPY --from=build /packages /packages
 # Of the documentation only the licences, as in the base image.
 RUN apt-get update -q && \
