@@ -310,9 +310,8 @@ class WithApt(System):
     def test_only_all_tests_need_node_20(self):
         self.create("debian", "trixie", CURRENT | {"nodejs": "18.19.0+dfsg-6"})
         self.add_command("node", "echo v18.19.0")
-        self.assertIn(
-            "nodejs 20 or later (found 18.19.0)", self.install("all-tests", 1)
-        )
+        message = self.install("all-tests", 1)
+        self.assertIn("nodejs 20.19 or later (found 18.19.0)", message)
         self.assertEqual(self.installed(), {})
         self.install("test")
 
