@@ -9,7 +9,7 @@ add_test(NAME lint/other-systems COMMAND ${PROJECT_SOURCE_DIR}/tests/node/isolat
 add_test(NAME lint/bundle COMMAND Python3::Interpreter -B ${lint}/test_bundle.py)
 add_test(NAME lint/tidy COMMAND Python3::Interpreter -B ${lint}/test_tidy.py)
 set_tests_properties(lint/tree lint/lint lint/tidy lint/install-deps lint/other-systems lint/bundle
-  PROPERTIES LABELS "lint;rest" TIMEOUT 300 SKIP_RETURN_CODE 77)
+  PROPERTIES LABELS "lint;rest" TIMEOUT 600 SKIP_RETURN_CODE 77)
 
 # Release builds have the same flags as RelWithDebInfo.
 if(TARGET firnd AND TARGET firn AND NOT FIRN_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")

@@ -262,7 +262,7 @@ class WithApt(System):
 
     def test_debian_12_without_backports_builds_the_libraries(self):
         self.create("debian", "bookworm", OLD)
-        self.install()
+        self.assertNotIn("E: ", self.install())
         self.assertEqual(self.built(), ["ngtcp2", "raft"])
         self.assertFalse(self.backports.exists())
         self.assert_apt_works()
@@ -318,7 +318,7 @@ class WithApt(System):
     def test_sudo_asks_for_a_password_only_on_a_terminal(self):
         self.create("debian", "trixie", CURRENT)
         self.use_sudo("exit 1")
-        self.assertIn("install by hand: libc6-dev", self.install(status=1))
+        self.assertRegex(self.install(status=1), "on a terminal.*: libc6-dev")
         self.assertEqual((self.top / "log/sudo").read_text(), " -n\n")
 
         self.use_sudo('exec "$@"')
@@ -328,6 +328,11 @@ class WithApt(System):
         for end in ends:
             os.close(end)
         self.assertNotIn("-n", (self.top / "log/sudo").read_text().split())
+
+    def test_ctrl_c_at_the_prompt_of_sudo_only_stops(self):
+        self.create("debian", "trixie", CURRENT)
+        self.use_sudo("kill -INT $PPID; exit 1")
+        self.assertNotIn("needs root", self.install(status=130))
 
     def test_services_are_allowed_again_if_sudo_forgets_the_password(self):
         self.create("debian", "trixie", CURRENT)
@@ -378,6 +383,15 @@ class WithoutApt(System):
             ["libuv 1.44 or later (found 1.9)", "jansson 2.14 or later"],
         )
 
+    def test_one_run_names_both_libraries_that_cannot_be_built(self):
+        failing = '#!/bin/sh\necho "$1" >>"${0%/*}/../built"; exit 1\n'
+        write(self.clone / "scripts/build-library", failing, 0o755)
+        result = self.install(ENOUGH | {"libngtcp2": None, "raft": None})
+        self.assertEqual(result.returncode, 1)
+        self.assertEqual(self.built(), ["ngtcp2", "raft"])
+        for text in "ngtcp2 1.11", "raft 0.22.1":
+            self.assertIn(text, result.stderr.splitlines()[-1])
+
     def test_the_minimum_versions_are_those_of_cmake(self):
         text = (ROOT / "cmake/deps.cmake").read_text()
         self.assertEqual(
@@ -403,14 +417,14 @@ class Download(System):
     def test_an_archive_with_a_wrong_checksum_is_not_unpacked(self):
         self.add_command("cmake", f"touch {self.top}/unpacked")
         checksum = hashlib.sha256(b"other").hexdigest()
-        for archive in "ngtcp2-1.11.0.tar.xz", "raft-0.22.1.tar.gz":
+        for archive in "ngtcp2-1.11.0.tar.xz", "raft_0.22.1.orig.tar.gz":
             write(self.top / "mirror" / archive, "other")
-            message = self.refusal(archive.split("-")[0])
+            message = self.refusal(re.split("[-_]", archive)[0])
             self.assertIn(f"its SHA-256 is {checksum}, but must be", message)
         self.assertFalse((self.top / "unpacked").exists())
 
     def test_a_failed_download_names_the_remedy(self):
-        self.assertRegex(self.refusal("raft"), "404(?s:.*)LIBRARY_MIRROR=")
+        self.assertRegex(self.refusal("raft"), "404(?s:.*)copy of https://")
 
 
 if __name__ == "__main__":
