@@ -86,7 +86,7 @@ async function peers({ laptop, ivy }) {
   await ivy.run('firn --node atlas node -q', { expect: code.failed });
 }
 
-/** What a script reads from the commands that a terminal shows differently. @param {Hosts} hosts */
+/** These commands print another form in a pipe than on a terminal. @param {Hosts} hosts */
 async function summaries({ laptop, atlas, ivy, oak }) {
   await oak.run(`firn --help | grep -Eo -e '^usage: firn' -e '^  [a-z]+  ' -e '--[a-z]+' | tr -d ' '`, { growing: ['out'] });
   for (const host of [laptop, ivy, oak])

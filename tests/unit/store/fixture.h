@@ -178,7 +178,7 @@ static inline void got_tags(enum err e, const struct store_tag *tags,
         a->tag = tags[len - 1];
 }
 
-/* The store orders by times in milliseconds. What follows this call is later than all before it. */
+/* The store orders rows by milliseconds, so a change after this call gets a later time. */
 static inline void await_next_ms(void)
 {
     for (uint64_t now = clock_wall_ms(); clock_wall_ms() == now;)
