@@ -587,7 +587,7 @@ paths:
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
-        - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/UploadKeepQuery"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/Content"}
       responses:
@@ -608,7 +608,7 @@ paths:
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
-        - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/UploadKeepQuery"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/Content"}
       responses:
@@ -753,7 +753,7 @@ paths:
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
-        - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/UploadKeepQuery"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/Content"}
       responses:
@@ -1062,7 +1062,7 @@ paths:
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
-        - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/UploadKeepQuery"}
         - {$ref: "#/components/parameters/UploadHash"}
         - {$ref: "#/components/parameters/UploadAllocated"}
       responses:
@@ -7649,6 +7649,21 @@ components:
         document or a collection prevents eviction.
       schema: {type: string, enum: [cache]}
       example: cache
+    UploadKeepQuery:
+      name: keep
+      in: query
+      description: |
+        Without this parameter, the node keeps the blob until it is deleted.
+
+        `tag`: only the tag holds the blob. When its last tag is moved or deleted, the blob
+        becomes a cached file, unless it was also added without `keep`. This value requires
+        `tag`, and is refused together with a name.
+
+        `cache`: store the blob as a cached file. When the node needs space, it evicts cached
+        files older than an hour, the least recently used first. A reference from a tag, a
+        document or a collection prevents eviction.
+      schema: {type: string, enum: [cache, tag]}
+      example: cache
     TagQuery:
       name: tag
       in: query
@@ -11012,6 +11027,8 @@ components:
         saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`.", readOnly: true}
         space_needed: {type: [integer, "null"], format: int64, minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate.", readOnly: true}
         expected_size: {type: [integer, "null"], format: int64, minimum: 0, description: "The total size without holes that the ticket claims; an estimate while `size` is null. It is not kept across a restart.", readOnly: true}
+        children: {type: [integer, "null"], format: int64, minimum: 0, description: "Number of blobs that a hash sequence lists. A folder has one for each file, and one for the names. Null for other formats, and while the list is unknown.", readOnly: true}
+        children_done: {type: [integer, "null"], format: int64, minimum: 0, description: "The `children` that are complete on this node; a measure of progress while `size` is null.", readOnly: true}
         remaining_s: {type: [integer, "null"], format: int64, minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible.", readOnly: true}
         created: {$ref: "#/components/schemas/Time", readOnly: true}
         started: {type: [string, "null"], format: date-time, readOnly: true}
