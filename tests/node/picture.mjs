@@ -1,7 +1,7 @@
 // Pictures of the map on Overview and Nodes; see `picture`.
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
@@ -10,7 +10,7 @@ import { assertAccessible, assertFirstScreen, FIRST_SCREEN, openBrowser, openCon
 import { start } from './lib/cli.mjs';
 import { settle } from './lib/pictures.mjs';
 import { serveRecording } from './lib/recording.mjs';
-import { ROLLOUT, scenes, startCluster } from './lib/scenes.mjs';
+import { ROLLOUT, scenes, startCluster, startNeighbours } from './lib/scenes.mjs';
 import { scoped } from './lib/scope.mjs';
 
 const VIEWS = [['light', FIRST_SCREEN, 'light'], ['dark', FIRST_SCREEN, 'dark'], ['phone', { width: 390, height: 1300 }, 'light']];
@@ -26,6 +26,7 @@ const { values: options } = parseArgs({
     only: { type: 'string', default: Object.keys(scenes).join() },
     size: { type: 'string', default: '12' },
     out: { type: 'string' },
+    'no-cluster': { type: 'boolean' },
     replay: { type: 'boolean' },
   },
 });
@@ -39,7 +40,8 @@ if (options.replay && !options.out) throw new Error('--replay needs --out, the f
 process.env.FIRND ??= `${options.build}/firnd`;
 process.env.FIRN ??= `${options.build}/firn`;
 
-const scenesFor = (count) => Object.keys(scenes).filter((name) => wanted.includes(name) && count >= scenes[name].least);
+const scenesFor = (count) => Object.keys(scenes).filter((name) =>
+  wanted.includes(name) && count >= scenes[name].least && !(options['no-cluster'] && scenes[name].needsCluster));
 const prefixOf = (count, scene) => join(options.out, `${count}-${scene}`);
 
 const reportFailure = (what) => (error) => {
@@ -49,7 +51,8 @@ const reportFailure = (what) => (error) => {
 
 function describeCluster(nodes) {
   const names = (some) => some.map((it) => it.name).join(' ');
-  return [`Nodes: ${nodes.length}. The page is that of ${nodes[0].name}. Full members: ${names(nodes.filter((it) => !it.isConsumer))}`,
+  return [`Nodes: ${nodes.length}. The page is that of ${nodes[0].name}. ${
+    options['no-cluster'] ? 'They have no cluster.' : `Full members: ${names(nodes.filter((it) => !it.isConsumer))}`}`,
     ...[...new Set(nodes.flatMap((it) => it.site ?? []))].map((site) => `Site ${site}: ${names(nodes.filter((it) => it.site === site))}`)];
 }
 
@@ -67,7 +70,7 @@ const record = (nodes, prefix, address, readFacts) => scoped(async (scope) => {
 
 /** Appends the prefix of each scene that has succeeded to `prefixes`. */
 const recordScenes = (count, prefixes) => scoped(async (scope) => {
-  const nodes = await startCluster(scope, count);
+  const nodes = await (options['no-cluster'] ? startNeighbours : startCluster)(scope, count);
   for (const name of scenesFor(count)) {
     const prefix = prefixOf(count, name);
     console.error(`arranging ${prefix}`);
@@ -85,14 +88,15 @@ const capture = (context, prefix) => scoped(async (scope) => {
   const page = await openPage(context, `${url}/#${address}`);
   scope.after(() => page.close());
   for (const [title, hash] of [['nodes', address], ['overview', '/']]) {
+    if (title === 'nodes' && options['no-cluster'] && basename(prefix).startsWith('1-')) continue; // that page has no map
     await page.goto(`${url}/#${hash}`);
     await page.getByRole('heading', { name: title, level: 1 }).waitFor();
-    await page.locator('.map-sentence:text-matches("\\\\.$"), .map-lone').first().waitFor();
     if (hash.startsWith('/nodes/')) await page.locator('.map-summary a').waitFor();
     for (const [name, viewport, colorScheme] of VIEWS) {
       await page.setViewportSize(viewport);
       await page.emulateMedia({ colorScheme });
       await settle(page);
+      await page.locator('.map-sentence:text-matches("\\\\.$"), .map-lone').first().waitFor();
       if (await overflow(page) > 0) page.complaints.push(`wider than ${viewport.width} px`);
       await page.screenshot({ path: `${prefix}-${title}-${name}.png` });
       await assertAccessible(page).catch((error) => page.complaints.push(...error.actual.slice(0, 5)));

@@ -1,4 +1,4 @@
-// A cluster of real nodes, and the scenes that `picture` shows on the map. Each node has its own loopback address.
+// Real nodes with or without a cluster, and the scenes that `picture` shows on the map. Each node has its own loopback address.
 // A scene arranges a state, waits until the first node knows it, and calls `shoot(address, facts)`. The facts come
 // from the arrangement and from the hosts' own transfers, never from the topology.
 
@@ -63,11 +63,19 @@ export async function startCluster(scope, count) {
   return nodes;
 }
 
+/** As startCluster(), for the nodes of a newcomer. */
+export async function startNeighbours(scope, count) {
+  const nodes = await Promise.all(planNodes(count).map((plan) => startNode(scope, { ...plan, isConsumer: false, site: null }, count)));
+  for (const node of nodes.slice(1)) await nodes[0].connect(node.peer);
+  await untilSlowly('all nodes are linked', async () => (await nodes[0].topology()).links.length >= Math.min(15, count * (count - 1) / 2));
+  return nodes;
+}
+
 /** The measurements of a link recover slowly from the load of the start. */
-const untilCalm = ([first]) => untilSlowly('the cluster is calm', async () => {
+const untilCalm = ([first, ...others]) => untilSlowly('the cluster is calm', async () => {
   const { nodes, links, flows = [] } = await first.topology();
   const members = await membersOf(first);
-  return members.every((it) => it.state === 'online') && nodes.filter((it) => it.state !== 'lost' && it.free != null).length === members.length &&
+  return members.every((it) => it.state === 'online') && nodes.filter((it) => it.state !== 'lost' && it.free != null).length > others.length &&
     !flows.length && links.every((it) => it.rtt_ms < 200 && it.loss < 0.02);
 }, 60_000).catch(() => console.error('this machine is busy: the pictures may show its load as problems'));
 
@@ -107,13 +115,29 @@ async function release(nodes, shoot, { size }) {
   }
 }
 
+/** The first node sends a file to the second, and fetches one from the last. */
+async function transfer(nodes, shoot, { size }) {
+  const downloads = [[nodes[1], nodes[0], 'web.raw'], [nodes[0], nodes.at(-1), 'backup.tar']];
+  const started = await Promise.all(downloads.map(async ([to, from, name], i) => {
+    const { hash } = await from.api('POST', `/blobs?name=${name}`, { body: randomBytes(size / (1 + i)) });
+    return { to, ...await to.api('POST', '/transfers', { json: { hash, name, peers: [from.id], max_bps: Math.round(size / 25 / (1 + i)) } }) };
+  }));
+  const read = () => Promise.all(started.map(({ to, id }) => to.api('GET', `/transfers/${id}`)));
+  await untilSlowly('the downloads have 40 % of their files', async () => {
+    await nodes[0].topology(); // nodes report their flows only while somebody asks
+    return (await read()).every((it) => it.size && it.bytes_done >= 0.4 * it.size);
+  });
+  await shoot('/nodes', () => downloads.map(([to, from, name]) => `${to.name} fetches ${name} from ${from.name}.`));
+  await untilSlowly('the downloads have ended', async () => (await read()).every((it) => it.ended));
+}
+
 async function dead(nodes, shoot) {
   const victim = nodes[Math.floor(0.8 * nodes.length)];
   await untilCalm(nodes);
   await victim.kill9();
   try {
     await untilSlowly(`${victim.name} is offline`, async () =>
-      (await membersOf(nodes[0])).some((it) => it.id === victim.id && it.state === 'offline'));
+      [...await membersOf(nodes[0]), ...(await nodes[0].topology()).nodes].some((it) => it.id === victim.id && /offline|lost/.test(it.state)));
     await shoot('/nodes', () => [`${victim.name} was killed. No data moves.`]);
   } finally {
     await victim.restart({ samePort: true });
@@ -138,5 +162,6 @@ async function relayed(nodes, shoot) {
 
 /** In the order in which they run. `least` is the number of nodes that a scene needs. */
 export const scenes = {
-  idle: { least: 1, run: idle }, release: { least: 1, run: release }, dead: { least: 2, run: dead }, relayed: { least: 3, run: relayed },
+  idle: { least: 1, run: idle }, transfer: { least: 2, run: transfer }, release: { least: 1, run: release, needsCluster: true },
+  dead: { least: 2, run: dead }, relayed: { least: 3, run: relayed, needsCluster: true },
 };
