@@ -15,7 +15,7 @@ import { ago, clock, duration, milliseconds, percent, rate, roundRateUp, share, 
   from '../../../web/src/lib/format.js';
 import { expireGraph, fullness, ghostMs, isLost, newGraph, updateGraph, withMembers }
   from '../../../web/src/lib/graph.js';
-import { happenings } from '../../../web/src/lib/happened.js';
+import { happenings, hasMoved } from '../../../web/src/lib/happened.js';
 import { advice, parseReadyz, quality } from '../../../web/src/lib/health.js';
 import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
   from '../../../web/src/lib/input.js';
@@ -123,8 +123,8 @@ test('the map calls only a replica or a pinned copy complete', () => {
     { node: 'origin', name: 'origin', state: 'none', pinned: true, connected: true, reason: '' },
     ...place ? [{ node: 'n', name: 'n', state: 'wanted', connected: true, reason: '', ...place }] : []] }, String)('n', false).text;
   assert.equal(stateOf({ progress: { state: 'failed', error: 'disk', bytes_done: 10 } }), 'failed, will retry');
-  assert.equal(stateOf({ progress: { state: 'running', bytes_done: 4, sources: ['origin'] } }), '40 % done, receiving from origin');
-  assert.equal(stateOf({ progress: { state: 'paused', bytes_done: 4 } }), '40 % done, paused');
+  assert.equal(stateOf({ progress: { state: 'running', bytes_done: 4, sources: ['origin'] } }), '40% done, receiving from origin');
+  assert.equal(stateOf({ progress: { state: 'paused', bytes_done: 4 } }), '40% done, paused');
   assert.equal(stateOf({ state: 'none', pinned: true }), 'complete');
   assert.equal(stateOf(null), 'no replica');
 });
@@ -408,6 +408,29 @@ test('the reads of a rollout are one recent event', () => {
     ({ id, peer: id, name: 'web:2', state: 'completed', bytes: 2 ** 20, ended: `2026-12-24T10:00:0${i}Z` }));
   assert.deepEqual(happenings({ transfers: [], uploads, peers: [], blobs: [], nameOf: (id) => id }, 9)
     .map((it) => `${it.who} ${it.text}`), ['fir and others read web:2 from this node']);
+});
+
+test('the releases of an image leave space for other events, but their failures remain', () => {
+  const at = (second) => Date.UTC(2026, 11, 24, 10, 0, second);
+  const news = (second, version, text) => ({ n: second, at: at(second), type: 'rollout', data: { name: 'web', channel: 'stable', version, news: text } });
+  const versions = ['1', '2', '3', '4'];
+  const told = happenings({ uploads: [], peers: [], nameOf: () => '',
+    blobs: [{ hash: 'a', names: ['a.iso'], state: 'complete', added: new Date(at(0)).toISOString() }],
+    images: versions.map((version) => ({ name: 'web', version, added: new Date(at(10 * version)).toISOString() })),
+    transfers: versions.map((version) =>
+      ({ id: version, name: `web:${version}`, state: 'completed', bytes_fetched: 1, ended: new Date(at(10 * version + 2)).toISOString() })),
+    events: versions.flatMap((version) => [news(10 * version + 1, version, 'started'), news(10 * version + 3, version, version === '2' ? 'failed' : 'completed')]),
+  }, 4);
+  assert.deepEqual(told.map((it) => `${it.who} ${it.text}`),
+    ['web:stable rollout of version 4 completed', 'web:4 was fetched', 'web:stable rollout of version 2 failed', 'a.iso was added']);
+});
+
+test('a file has moved if a peer has sent or read it, but not for an import or the value of a document', () => {
+  const moved = (lists) => hasMoved({ transfers: [], uploads: [], files: [{ hash: 'f' }], images: [{ replicas: { online: 1 } }], ...lists });
+  const done = { state: 'completed', bytes_fetched: 1 };
+  assert.deepEqual([{}, { transfers: [{ ...done, import: {} }, { ...done, state: 'running' }] }, { uploads: [{ ...done, hash: 'value' }] }].map(moved),
+    [false, false, false]);
+  assert.deepEqual([{ transfers: [done] }, { uploads: [{ ...done, hash: 'f' }] }, { images: [{ replicas: { online: 2 } }] }].map(moved), [true, true, true]);
 });
 
 test('recent events include the publications and rollbacks of configurations', () => {

@@ -50,7 +50,7 @@ export function Release({ of }) {
           <label key=${node} title=${`${name}: ${text}`} style=${{ '--done': `${done}%` }}>
             <input type="radio" name=${id} aria-label=${`${name}: ${text}`} checked=${node === chosen} onFocus=${() => setChosen(node)}
               onChange=${() => setChosen(node)} />
-            ${cell(state, hosts.length <= mostNamed && html`<b>${name}</b>${done ? `${done} %` : state}`)}</label>`)}
+            ${cell(state, hosts.length <= mostNamed && html`<b>${name}</b>${done ? `${done}%` : state}`)}</label>`)}
       </fieldset>`)}</div>
     <div class=${`wrap host-details ${chosen && 'note'}`} role="status">${described.length ? described.map((it) => html`
       <p><a href=${hrefOf('nodes', it.node)}>${it.name}</a>: ${it.text}</p>`) : html`<p class="muted">Select a host to see its status.</p>`}</div>

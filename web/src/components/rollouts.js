@@ -1,8 +1,8 @@
 // The card of a rollout with its actions, and the list of the rules of images.
 import { html } from 'htm/preact';
-import { visible } from '../lib/format.js';
+import { duration, visible } from '../lib/format.js';
 import { parseLabels } from '../lib/input.js';
-import { bytesOf, pollMs, progressText, rolloutName, rolloutTones, stateOf } from '../lib/rollouts.js';
+import { bytesOf, pollMs, progressText, rolloutName, rolloutTones, stateOf, summaryOf, yieldText } from '../lib/rollouts.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
@@ -100,6 +100,7 @@ export const rollBackImage = (it) => rollBack(it.name, it.channel ?? '');
 export function RolloutCard({ of, onRollBack, why, isBrief }) {
   const { name, channel } = of;
   const bytes = bytesOf(of);
+  const hasProgress = !of.cut_off && of.state !== 'idle';
   const title = `Rollout of ${rolloutName(of)}`;
   const actions = html`
     <div class="action-row">
@@ -112,10 +113,14 @@ export function RolloutCard({ of, onRollBack, why, isBrief }) {
   return html`
     <${Card} title=${html`<a href=${hrefOf(channel ? 'images' : 'configurations', name)}>${title}</a>`} className="rollout"
       actions=${!isBrief && actions}>
-      <p class="wrap">${rolloutBadges(of)} ${progressText(of)}
+      <p class="rollout-figure">${hasProgress && html`<strong class="num">${bytes.percent}%</strong>`} ${rolloutBadges(of)}${' '}
+        ${of.stage && html`<${Badge}>Stage ${of.stage} of ${of.stages}<//> `}
+        ${of.preloading && html`<span class="state" title="The channel has not moved yet.">Preload</span>`}</p>
+      ${hasProgress && html`<div><${Bar} percent=${bytes.percent} label=${title} tone=${rolloutTones[stateOf(of)] === 'bad' ? 'bad' : ''} />
+        <p class="rollout-amounts hint num"><span>${bytes.text}</span> ${Boolean(of.remaining_s) && `${duration(of.remaining_s ?? 0)} left`}</p></div>`}
+      <p class=${`wrap ${of.state === 'running' && hasProgress ? 'hint' : ''}`}>${summaryOf(of)} ${yieldText(of)}
+        ${!isBrief && of.preloading && ' The channel has not moved yet.'}
         ${channel && !isBrief && html` <span class="muted">Targets: ${targetsText(of)}.</span>`}</p>
-      ${!of.cut_off && html`<div><${Bar} percent=${bytes.percent} label=${title} tone=${rolloutTones[stateOf(of)] === 'bad' ? 'bad' : ''} />
-        <span class="hint num">${bytes.text}</span></div>`}
       ${of.warnings?.map((it) => html`<p class="note warn">${
         visible(it.text).split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}</p>`)}
       ${!of.cut_off && html`<${isBrief ? HostCounts : Release} of=${of} />`}

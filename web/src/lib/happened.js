@@ -7,9 +7,9 @@ import { newsOf, rolloutName } from './rollouts.js';
 import { reasonOf } from './failures.js';
 
 /**
- * `burst` replaces the text if several nodes did the same.
+ * `burst` replaces the text if several nodes did the same. `image` is the name of the image that the line concerns.
  * @typedef {{ key: string, at: number, tone: '' | 'good' | 'bad', who: string, text: string,
- *   href: string, burst?: string }} Happening
+ *   href: string, burst?: string, image?: string, isRollout?: boolean }} Happening
  */
 
 /** @typedef {{ n: number, at: number, type: string, data: any }} ChannelEvent */
@@ -17,13 +17,16 @@ import { reasonOf } from './failures.js';
 /** @type {(time: string | null | undefined) => number} */
 const ms = (time) => (time ? Date.parse(time) : 0);
 
+/** The title of an image's content is "NAME:VERSION" or "NAME:CHANNEL". @type {(it: Parameters<typeof titleOf>[0]) => string | undefined} */
+const imageOf = (it) => /^([^:/]+):/.exec(titleOf(it))?.[1];
+
 /** @type {(t: Rest.Transfer) => Happening} */
 function ofTransfer(t) {
   const isDone = t.state === 'completed';
   const by = isDone && t.size ? `, ${size(t.size)}` : '';
   const verb = t.import ? 'imported' : 'fetched';
   return {
-    key: t.id, at: ms(t.ended), tone: isDone ? 'good' : 'bad', who: titleOf(t),
+    key: t.id, at: ms(t.ended), tone: isDone ? 'good' : 'bad', who: titleOf(t), image: imageOf(t),
     text: isDone ? `was ${verb}${by}` : `could not be ${verb}: ${reasonOf(t)}`,
     href: isDone ? `#/files/${t.hash}` : '#/transfers/failed',
   };
@@ -37,7 +40,7 @@ function ofTransfer(t) {
 const ofUpload = (u, nameOf) => ({
   key: u.id, at: ms(u.ended), tone: '', who: visible(nameOf(u.peer)) || shortHash(u.peer),
   text: `read ${size(u.bytes)} of ${titleOf(u)} from this node (content size, including holes)`,
-  href: `#/nodes/${u.peer}`, burst: `and others read ${titleOf(u)} from this node`,
+  href: `#/nodes/${u.peer}`, burst: `and others read ${titleOf(u)} from this node`, image: imageOf(u),
 });
 
 /**
@@ -65,7 +68,7 @@ const ofBlob = (b) => ({
 /** @type {(image: Rest.Image) => Happening} */
 const ofImage = ({ name, version, added }) => ({
   key: `${name}:${version}`, at: ms(added), tone: '', who: `${name}:${version}`, text: 'was published',
-  href: `#/images/${name}/${version}`,
+  href: `#/images/${name}/${version}`, image: name,
 });
 
 /** @type {(it: Rest.Configuration) => Happening} */
@@ -81,7 +84,7 @@ const ofConfig = ({ name, revision, published, rollback_of: restored }) => ({
 function ofChannel({ n, at, data: { name, channel, version, previous } }, images) {
   const versions = images.filter((it) => it.name === name).map((it) => it.version);
   return {
-    key: `${n}`, at, tone: '', who: `${name}:${channel}`, href: `#/images/${name}`,
+    key: `${n}`, at, tone: '', who: `${name}:${channel}`, href: `#/images/${name}`, image: name,
     text: version ? `was ${versions.includes(version) && versions.indexOf(previous) > versions.indexOf(version) ? 'rolled back' : 'moved'} to ${version}`
       : 'was deleted',
   };
@@ -89,7 +92,7 @@ function ofChannel({ n, at, data: { name, channel, version, previous } }, images
 
 /** @type {(event: ChannelEvent) => Happening} */
 const ofRollout = ({ n, at, data }) => ({
-  key: `${n}`, at, tone: data.news === 'failed' ? 'bad' : '', who: rolloutName(data),
+  key: `${n}`, at, tone: data.news === 'failed' ? 'bad' : '', who: rolloutName(data), image: data.channel && data.name, isRollout: true,
   text: `${data.preloading ? 'preload' : 'rollout'} of ${data.version ? `version ${data.version}` : `revision ${data.revision}`} ${newsOf(data)}`,
   href: `#/${data.channel ? 'images' : 'configurations'}/${data.name}`,
 });
@@ -102,6 +105,20 @@ const ofHalt = (it) => ({ ...ofRollout({ n: 0, at: 0, type: 'rollout', data: { .
 
 /** Smaller reads, such as those of a folder's index, would displace all other activity. */
 const leastReadBytes = 2 ** 20;
+
+const mostPerImage = 2; // lines; each release would otherwise fill the list
+
+/**
+ * Of a rollout, only the latest news remains, and of an image, its latest lines. Failures always remain.
+ * @type {(list: Happening[]) => Happening[]}
+ */
+function thinned(list) {
+  const counts = new Map();
+  /** @type {(key: string, most: number) => boolean} */
+  const isWithin = (key, most) => counts.set(key, (counts.get(key) ?? 0) + 1).get(key) <= most;
+  return list.filter(({ who, tone, image, isRollout }) =>
+    ((!isRollout || isWithin(`rollout ${who}`, 1)) && (!image || isWithin(image, mostPerImage))) || tone === 'bad');
+}
 
 /** Texts for activities that occur in bursts: for one, two, and more items. */
 const together = [
@@ -152,10 +169,19 @@ export function happenings(
     ...events.filter((e) => e.type === 'rollout' && e.data.news !== 'stage').map(ofRollout),
   ].filter((it) => it.at > 0).sort((a, b) => b.at - a.at);
   const told = new Set();
-  const latest = all.filter(({ who, text }) => {
+  const latest = thinned(all.filter(({ who, text }) => {
     const sentence = `${who} ${text}`;
     return !told.has(sentence) && told.add(sentence);
-  }).reduce(gather, []).slice(0, most);
+  }).reduce(gather, [])).slice(0, most);
   const halts = halted.map(ofHalt).map((halt) => all.find((it) => it.who === halt.who && it.text === halt.text) ?? halt);
   return [...latest, ...halts.filter((it) => !latest.includes(it))];
 }
+
+/**
+ * Whether a file or an image has moved between this node and another. The values of documents move by themselves, and do not count.
+ * @param {{ transfers: Rest.Transfer[], uploads: Rest.Upload[], files: { hash: string }[], images: Rest.Image[] }} lists
+ */
+export const hasMoved = ({ transfers, uploads, files, images }) =>
+  transfers.some((it) => it.state === 'completed' && it.bytes_fetched > 0 && !it.import) ||
+  uploads.some((it) => it.state === 'completed' && (it.name || files.some(({ hash }) => hash === it.hash))) ||
+  images.some((it) => (it.replicas?.online ?? 0) > 1);

@@ -26,7 +26,7 @@ const statusOf = (kind, word, more, reason) => ({ kind, word, text: more ? `${wo
 
 /** @type {(done: number, sources: string[], word: string, remark: string) => Status} */
 const arriving = (done, sources, word, remark) => ({
-  kind: 'arriving', word: 'downloading', done, text: `${done} % done, ${sources.length ? `receiving from ${someOf(sources, 2)}` : word}`, reason: remark,
+  kind: 'arriving', word: 'downloading', done, text: `${done}% done, ${sources.length ? `receiving from ${someOf(sources, 2)}` : word}`, reason: remark,
 });
 
 /**

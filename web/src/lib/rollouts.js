@@ -33,12 +33,19 @@ export function newsOf({ news, revision, text = '' }) {
 const backgroundText = (yielding = 0) => (yielding === 0 ? 'Downloads use only spare capacity.'
   : `${yielding} ${yielding === 1 ? 'host is' : 'hosts are'} yielding to other traffic.`);
 
-/** The sentences that every page shows after the state of a rollout. @param {Rest.Rollout} it */
+/** The count of the targets, or the cause of a halt. @param {Rest.Rollout} it */
+export const summaryOf = (it) =>
+  visible(it.revision && it.release?.cause ? `Revision ${it.revision} · ${it.release.cause}` : it.summary).replace(/\.?$/, '.');
+
+/** '' unless the rollout runs in the background. @param {Rest.Rollout} it */
+export const yieldText = (it) => (it.background ? backgroundText(it.targets?.filter((target) => target.yielding).length) : '');
+
+/** The sentences that follow the state of a rollout in a table or a line. @param {Rest.Rollout} it */
 export const progressText = (it) => [
-  visible(it.revision && it.release?.cause ? `Revision ${it.revision} · ${it.release.cause}` : it.summary).replace(/\.?$/, '.'),
+  summaryOf(it),
   it.stage && `Stage ${it.stage} of ${it.stages}.`,
   it.preloading && 'The channel has not moved yet.',
-  it.background && backgroundText(it.targets?.filter((target) => target.yielding).length),
+  yieldText(it),
   it.remaining_s && `About ${duration(it.remaining_s)} left.`,
 ].filter(Boolean).join(' ');
 
@@ -57,7 +64,7 @@ export function bytesOf({ targets, counts, hash, size: bytes }) {
   const done = parts?.reduce((sum, it) => sum + it, 0) ?? counts.done * each;
   const total = (parts?.length ?? counts.total) * each;
   // The node reports zero until the targets have responded to its first query.
-  const text = done ? `${size(done)} of ${size(total)} delivered` : `${size(total)} in total`;
+  const text = done ? `${size(done)} of ${size(total)}` : `${size(total)} in total`;
   return { percent: total && percent(done, total), text: bytes && total ? text : '' };
 }
 
@@ -93,7 +100,7 @@ export function hostsOf(of) {
     const other = hosts.get(it.node);
     const state = targetState(it, of);
     const done = (state === 'downloading' && it.bytes_done && percent(it.bytes_done, of.size)) || 0;
-    const text = visible([state, done && `${done} %`, it.path, /^(up|down)/.test(it.health ?? '') && it.online && `service ${it.health}`,
+    const text = visible([state, done && `${done}%`, it.path, /^(up|down)/.test(it.health ?? '') && it.online && `service ${it.health}`,
       it.reason !== `it is ${state}` && it.reason?.trim().replace(/\s+/g, ' ')].filter(Boolean).join(' · '));
     hosts.set(it.node, {
       node: it.node, name: nodeName(it), stage: it.planned_stage ?? it.stage ?? Infinity, done,

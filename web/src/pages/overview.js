@@ -18,7 +18,8 @@ import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
 import { watchStorage } from '../state/storage.js';
 import { transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
 import { rollBackConfig } from '../components/config_page.js';
-import { Badge, Bar, Icon, ProblemBox } from '../components/controls.js';
+import { Bar, ProblemBox } from '../components/controls.js';
+import { FirstSteps } from '../components/first_steps.js';
 import { useFew } from '../components/lists.js';
 import { Card, Denied, Page } from '../components/page.js';
 import { rollBackImage, RolloutCard } from '../components/rollouts.js';
@@ -30,20 +31,6 @@ import { UploadButtons, UploadList } from '../components/uploads.js';
 import { Notices, ProblemList, Verdict } from '../components/verdict.js';
 
 // ---- cards ------------------------------------------------------------------
-
-/** Stands beside the map while the node is alone. @param {{ hasImages: boolean, hasFiles: boolean }} props */
-const FirstSteps = ({ hasImages, hasFiles }) => html`
-  <${Card} title="Get started">
-    <ol class="steps">${[
-      { icon: 'images', title: 'Publish an image', href: hrefOf('images'),
-        text: 'Upload a VM disk or import it from a URL, and boot it on any node.', isDone: hasImages },
-      { icon: 'folder', title: 'Add a file', href: hrefOf('files'),
-        text: 'Drop files or folders on this page, then share them or send them to a node.', isDone: hasFiles },
-    ].map(({ icon, title, text, href, isDone }) => html`
-      <li><${Icon} name=${icon} />
-        <div><h3><a href=${href}>${title}</a> ${isDone && html`<${Badge} tone="good">Done</${Badge}>`}</h3><p class="muted">${text}</p></div></li>`)}
-    </ol>
-  </${Card}>`;
 
 const mostHappenings = 8;
 
@@ -113,7 +100,6 @@ export function Overview() {
   const halts = few.filter((it) => stateOf(it) === 'halted');
   const files = useHint(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
-  const isAlone = expected.value?.length === 1 && !peers.value?.length;
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
       about=${html`<${Verdict} />`}>
@@ -126,7 +112,7 @@ export function Overview() {
           ${few.map((it) => html`
             <${RolloutCard} key=${rolloutName(it)} of=${it} onRollBack=${it.channel ? rollBackImage : rollBackConfig} isBrief />`)}
           ${toggle}
-          ${isAlone && !few.length && html`<${FirstSteps} hasImages=${Boolean(images?.total)} hasFiles=${Boolean(files?.items.length)} />`}
+          ${node.value && files && !few.length && html`<${FirstSteps} nodeId=${node.value.id} files=${files.items} images=${images?.items ?? []} />`}
         </div>
         <${Card} title="Topology" className="topology-card" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
           ${expected.value && html`<${LiveTopology} rollout=${underWay[0]} isBrief />`}</${Card}>

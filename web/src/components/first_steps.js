@@ -1,0 +1,46 @@
+// The card that leads a newcomer to the first file that moves between two nodes.
+import { useEffect, useMemo } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { quote } from '../lib/curl.js';
+import { count, visible } from '../lib/format.js';
+import { hasMoved } from '../lib/happened.js';
+import { ownName } from '../lib/names.js';
+import { hrefOf, remembered } from '../state/page.js';
+import { nodes } from '../state/topology.js';
+import { transfers, uploadsTo } from '../state/transfers.js';
+import { Button, Command, Icon } from './controls.js';
+import { Card } from './page.js';
+
+/**
+ * The browser remembers the end for each node, because a node forgets its uploads when it restarts.
+ * @param {{ nodeId: string, files: (Rest.File | Rest.Blob)[], images: Rest.Image[] }} props
+ */
+export function FirstSteps({ nodeId, files, images }) {
+  const state = useMemo(() => remembered(`firn.start.${nodeId.slice(0, 10)}`, ['open', 'closed']), [nodeId]);
+  const close = () => { state.value = 'closed'; };
+  const isLoaded = transfers.value && uploadsTo.value && nodes.value.length > 0;
+  const isDone = hasMoved({ transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], files, images });
+  useEffect(() => { if (isDone) close(); }, [isDone]);
+  if (!isLoaded || isDone || state.value === 'closed') return null;
+
+  const others = nodes.value.filter((it) => /connected|reachable/.test(it.data.state)).length;
+  const file = files.find((it) => it.state === 'complete');
+  const name = file && ownName(file);
+  // A name that the page must escape, or that looks like an option, would not work as printed.
+  const word = file && (name && name === visible(name) && name[0] !== '-' ? name : file.hash);
+  const steps = [
+    { title: 'Find another node', href: hrefOf('nodes'), isDone: others > 0,
+      text: others ? `This node has found ${count(others, 'other node')}.` : 'Start firnd on a second machine.' },
+    { title: 'Add a file', href: hrefOf('files'), isDone: Boolean(file), text: !file && 'Drop a file or a folder on this page.' },
+    { title: 'Fetch it on another node', text: word && others > 0 &&
+      html`Enter it under Transfers on that node’s dashboard, or run there:<${Command} text=${`firn get ${quote(word)}`} />` },
+  ];
+  return html`
+    <${Card} title="Get started" actions=${html`<${Button} kind="small bare" icon="close" aria-label="Close Get started" onClick=${close} />`}>
+      <ol class="steps">${steps.map((it, i) => html`
+        <li class=${it.isDone && 'done'}>
+          <span class="step-mark">${it.isDone ? html`<${Icon} name="check" /><span class="offscreen">Done:</span>` : i + 1}</span>
+          <div><h3>${it.href ? html`<a href=${it.href}>${it.title}</a>` : it.title}</h3><div class="muted">${it.text}</div></div></li>`)}
+      </ol>
+    </${Card}>`;
+}
