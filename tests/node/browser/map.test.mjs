@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { newGraph, updateGraph } from '../../../web/src/lib/graph.js';
+import { cardOf } from '../../../web/src/lib/map/card_facts.js';
 import { flowsOf, mainSources, smoothed, totalOf, trafficText } from '../../../web/src/lib/map/flows.js';
 import { along, distance, distanceTo } from '../../../web/src/lib/map/geometry.js';
 import { boxOf, overlap } from '../../../web/src/lib/map/labels.js';
@@ -53,6 +54,67 @@ test('nodes stay apart and on the map, for any mix of roles and sites', () => {
     }
 });
 
+test('up to six nodes are cards that fill the map, and no line crosses a card', () => {
+  const isIn = ({ x, y }, box, grown) => Math.abs(x - box.x) < box.width / 2 + grown && Math.abs(y - box.y) < box.height / 2 + grown;
+  for (const [width, mostHeight] of [[304], [460], [860], [1300], [740, 532], [584, 472]]) for (let length = 1; length <= 6; length++)
+    for (const members of [0, 1, 2, 3, 4, length]) {
+      const what = JSON.stringify({ width, length, members });
+      const nodes = new Map(Array.from({ length }, (_, n) =>
+        [`${n}`, { id: `${n}`, name: `n${n}`, site: '', role: n < members ? 'member' : 'consumer', isOwn: !n }]));
+      const layout = layOut([...nodes.values()], width, null, mostHeight);
+      assert.ok(layout.hasCards, what);
+      assert.deepEqual(layOut([...nodes.values()].reverse(), width, null, mostHeight).places, layout.places, what);
+      const cards = [...layout.places.values()].map(boxOf);
+      assert.ok(pairsOf(cards).every(([a, b]) => !overlap(a, b)), what);
+      const frame = { x: width / 2, y: layout.height / 2, width, height: layout.height };
+      assert.ok(cards.every((it) => overlap(it, frame) > it.width * it.height - 1), what);
+      const extent = (axis, side) => Math.max(...cards.map((it) => it[axis] + it[side] / 2)) - Math.min(...cards.map((it) => it[axis] - it[side] / 2));
+      if (length > 1) assert.ok(extent('y', 'height') > 0.9 * layout.height && extent('x', 'width') > 0.55 * width, what);
+
+      const links = pairsOf([...nodes.keys()]).map(([from, to]) => ({ from, to, kind: 'direct', text: '1.0 ms' }));
+      const flows = links.flatMap(({ from, to }) => [{ from, to, bps: 9 }, { from: to, to: from, bps: 9 }]);
+      const { lines, arrows } = clusterStrokes({ layout, nodes, links, flows, inBits: false });
+      for (const { curve, from, to } of [...lines, ...arrows]) {
+        assert.ok(curve.every((point) => isIn(point, frame, 0) && !cards.some((card) => isIn(point, card, -4))), what);
+        assert.ok(isIn(curve[0], boxOf(layout.places.get(from)), 4) && isIn(curve.at(-1), boxOf(layout.places.get(to)), 4), what);
+      }
+    }
+});
+
+test('each link of this node shows its totals, while idle and in a transfer', () => {
+  for (const length of [2, 3, 4, 5, 6]) for (const own of [0, 1, length - 1]) for (const isBusy of [false, true]) {
+    const nodes = new Map(Array.from({ length }, (_, n) => [`${n}`, { id: `${n}`, name: `n${n}`, site: '', role: null, isOwn: n === own }]));
+    const peers = [...nodes.keys()].filter((id) => id !== `${own}`);
+    const input = { nodes, layout: layOut([...nodes.values()], 740, null, 532), inBits: false, measure: (text) => 7 * text.length,
+      links: pairsOf([...nodes.keys()]).map(([from, to]) => ({ from, to, kind: 'direct', text: '1.0 ms' })),
+      flows: isBusy ? peers.map((to) => ({ from: `${own}`, to, bps: 1000 })) : [],
+      totals: peers.map((id, i) => ({ id, out: 100 + i, in: i ? 2048 : 0 })) };
+    const captions = captionsOf(input, clusterStrokes(input), []);
+    assert.deepEqual(captions.filter((it) => it.lines.length > 1).map((it) => it.lines).sort(),
+      peers.map((_, i) => [isBusy ? '1000 B/s' : '1.0 ms', `sent ${100 + i} B`, ...i ? ['received 2.00 KiB'] : []]), `${length} ${own} ${isBusy}`);
+    assert.ok(pairsOf([...captions, ...[...input.layout.places.values()].map(boxOf)]).every(([a, b]) => !overlap(a, b)));
+  }
+});
+
+test('a card omits what is unknown, and shows a download beside the storage', () => {
+  const node = { id: 'a', kind: 'online', word: 'online', note: '', done: 0, role: null, site: '', isOwn: false, hasSubject: false };
+  const none = { flows: [], downloads: [], uploads: [] };
+  assert.deepEqual(cardOf(node, undefined, none),
+    { state: 'online', address: '', done: 0, isNews: false, origin: '', line: '', used: null, storage: '' });
+  const row = { address: '192.0.2.8:8421', version: '0.9.0', peer: { discovered_by: 'inbound', addresses: [{ source: 'mdns' }] },
+    drawn: { uptime_s: 130, bytes: 1024, used: 1024, free: 3072 } };
+  assert.deepEqual(cardOf(node, row, none),
+    { state: 'online', address: '192.0.2.8:8421', done: 0, isNews: false, origin: 'found by Avahi', line: 'version 0.9.0 · up 2 min',
+      used: 25, storage: '1.00 KiB stored, 3.00 KiB free' });
+  const shown = (more, traffic) => (({ state, line }) => `${state}, ${line}`)(cardOf({ ...node, ...more }, row, { ...none, ...traffic }));
+  const download = { state: 'running', hash: 'ab', name: 'web.raw', size: 200, bytes_done: 124 };
+  assert.equal(shown({ isOwn: true, note: 'this node' }, { downloads: [download] }), '62%, ↓ web.raw');
+  assert.equal(shown({ isOwn: true }, { downloads: [download, { ...download, name: 'b', size: null }] }), 'online, ↓ 2 files');
+  assert.equal(shown({}, { flows: [{ from: 'b', to: 'a' }], uploads: [{ ...download, peer: 'a', rate_bps: 9 }] }), 'receiving, ↓ web.raw');
+  assert.equal(shown({ kind: 'offline', note: 'offline for 2 min' }), 'offline, no contact for 2 min');
+  assert.equal(shown({ hasSubject: true, kind: 'arriving', word: 'downloading', done: 44 }), '44%, downloading');
+});
+
 test('a small map draws every link and flow, and each arrow points at its receiver', () => {
   const input = inputOf({ nodes: 9, sites: 2, flows: 12 });
   const { lines, arrows } = clusterStrokes(input);
@@ -90,7 +152,7 @@ for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [9, 2, 40], [12, 3
       const captions = captionsOf(input, strokes, []);
       const marks = [...input.layout.places.values()].map(boxOf);
       assert.deepEqual(captions.filter((a) => [...captions, ...marks].some((b) => a !== b && overlap(a, b))).map((it) => it.lines), [], `at ${width}`);
-      assert.ok(captions.some((it) => it.lines[0] === input.cluster.special.dead.name), `at ${width}`);
+      assert.ok(input.layout.hasCards || captions.some((it) => it.lines[0] === input.cluster.special.dead.name), `at ${width}`);
       assert.ok(strokes.arrows.every((it) => it.curve.every(({ x }) => x > 0 && x < width)), `an arrow leaves the map at ${width}`);
       assert.ok(!strokes.arrows.some((it) => /NaN/.test(it.shaft + it.head)));
     }
@@ -139,11 +201,11 @@ test('a flow that pauses for one reading stays, unless all traffic has ended', (
 test('the sentence gives the share that the consumers send each other, and claims nothing that is unknown', () => {
   const nodes = new Map(['m', 'a', 'b'].map((id) => [id, { id, name: id, role: id === 'm' ? 'member' : 'consumer' }]));
   const flows = [{ from: 'a', to: 'b', bps: 600 }, { from: 'm', to: 'b', bps: 300 }, { from: 'm', to: 'a', bps: 100 }];
-  const text = (some, source, rollout) => trafficText(some, nodes, { inBits: false, source, rollout }).replace('\u00a0', ' ');
-  assert.equal(text(flows, 'hosts'), 'The total traffic is 1000 B/s. The hosts send each other 60 % of it.');
+  const text = (some, source, rollout) => trafficText(some, nodes, { inBits: false, source, rollout });
+  assert.equal(text(flows, 'hosts'), 'The total traffic is 1000 B/s. The hosts send each other 60% of it.');
   assert.equal(text(flows.slice(2), 'hosts'), 'm is sending 100 B/s to a.');
   assert.equal(text([], 'hosts', { name: 'web', version: '2', bytes_fetched: 8, bytes_from_consumers: 6 }),
-    'No data is moving. So far, the hosts sent each other 75 % of the data for web:2.');
+    'No data is moving. So far, the hosts sent each other 75% of the data for web:2.');
   assert.match(text([], 'links'), /does not report/);
   assert.match(text([], 'none'), /^Measuring/);
 });

@@ -53,7 +53,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(other.locator('.page-head'), 'Cluster lab: 2 nodes');
     await press(page, 'Close');
     await shows(row(page, birch), /birch\s*Online\s*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
-    await shows(page.locator('.map-labels .site'), 'oslo');
+    await shows(page.locator('.node-card'), 'site oslo');
   });
 
   await t.test('loading an address creates no invitation, and the dialog creates one that replaces hosts', async () => {
@@ -169,7 +169,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await page.goto(atlas.url('/#/nodes'));
     await shows(row(page, birch), /Offline\s*last seen .*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
     await shows(page.locator('.map-node[data-kind="offline"]'), 'birch');
-    await shows(page.locator('.map-labels .site'), 'oslo');
+    await shows(page.locator('.node-card'), 'site oslo');
     await page.locator('.map-strokes .lost').waitFor({ state: 'attached' });
   });
 

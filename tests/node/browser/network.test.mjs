@@ -260,10 +260,10 @@ test('the network on the page', { skip: missing }, async (t) => {
     [drain.state, image.state] = ['blocked', 'no_space'];
     await row(page, 1).getByText('Drain blocked').waitFor();
     assert.match(await page.locator('.drain-progress').innerText(), /cannot finish[^]*debian:12.*have no space/);
-    await page.locator('.map-labels').getByText('drain blocked').waitFor();
+    await page.locator('.map').getByText('drain blocked').waitFor();
     drain.state = 'done';
     await row(page, 1).getByText('Drained').waitFor();
-    await page.locator('.map-labels').getByText('drained').waitFor();
+    await page.locator('.map').getByText('drained').waitFor();
     assertCalm(page);
   });
 

@@ -70,25 +70,26 @@ test('rollouts', { skip: missing }, async (t) => {
 
   await t.test('the overview, the map and the image have one count, and the time left', async () => {
     const progress = /1 of 2 targets have web:2\. About .* left\./;
+    const figures = /\d+% Running .* of 7\.62 MiB \d.* left 1 of 2 targets have web:2\./;
     await slow.quiet('limits', '--download', '50kB/s');
     await open('');
     await atlas.quiet('images', 'promote', 'web:2', 'stable');
-    await shows(card, progress);
+    await shows(card, figures);
     await shows(page.locator('.happened'), /web:stable rollout of version 2 started/);
     await assertFits('overview');
 
     await card.getByRole('link', { name: 'Watch' }).click();
     await shows(page.locator('.map-summary'), progress);
     await mapShows(fast, /complete/);
-    await mapShows(slow, /\d+ % done, receiving from/);
-    await mapShows(atlas, /not a target, has a copy/);
-    await shows(page.locator('.legend'), /complete on 1 node/);
+    await mapShows(slow, /\d+%.*downloading/);
+    await mapShows(atlas, /has a copy/);
+    await shows(page.locator('.legend'), /The cards show web:2\./);
     await assertFits('map');
 
     await open('images/web');
-    await shows(card, progress);
+    await shows(card, figures);
     await card.getByRole('radio', { name: /^slow/ }).click();
-    await shows(card.getByRole('status'), /slow: downloading · \d+ % · /);
+    await shows(card.getByRole('status'), /slow: downloading · \d+% · /);
     await assertAccessible(page);
     await assertFits('image');
   });
@@ -105,9 +106,9 @@ test('rollouts', { skip: missing }, async (t) => {
     await open('');
     await page.getByRole('heading', { name: 'Overview' }).waitFor();
     await press(card, 'Pause');
-    await shows(card, /Paused 1 of 2/);
+    await shows(card, /Paused .*1 of 2/);
     await press(card, 'Resume');
-    await shows(card, /Running 1 of 2/);
+    await shows(card, /Running .*1 of 2/);
     await choose(card, 'Run in the background');
     await shows(card, /Downloads use only spare capacity\.|1 host is yielding/);
     await assertFits('background');
@@ -122,7 +123,7 @@ test('rollouts', { skip: missing }, async (t) => {
   await t.test('ending a preload, or rolling back one without a promotion, leaves the channel alone', async () => {
     for (const openDialog of [() => choose(card, 'End preload…'), () => press(card, 'Roll back')]) {
       await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3' } });
-      await shows(card, /web:3\. The channel has not moved yet/);
+      await shows(card, /Preload .*web:3\./);
       await openDialog();
       await confirm('End preload');
       await card.waitFor({ state: 'detached' });
@@ -150,7 +151,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await press(page, 'Roll back stable');
     await shows(dialog, /The preload of 3 also ends/);
     await confirm('Roll back');
-    await shows(card, /Completed 2 of 2 targets have web:1/);
+    await shows(card, /100% Completed .*2 of 2 targets have web:1/);
   });
 
   await t.test('standing rules are changed and removed', async () => {
@@ -188,7 +189,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await open('configurations/nginx');
     await shows(page.getByRole('navigation', { name: 'Followers by state' }), /Applied 2/);
     await atlas.quiet('publish', 'nginx', folderOf({ a: 'bad' }), '--stages', '1,100%', '--settle', '1s');
-    await shows(card, /Halted Revision 2 · .*(fast|slow).* Stage 1 of 2\./);
+    await shows(card, /Halted Stage 1 of 2 .*Revision 2 · .*(fast|slow)/);
     await shows(card, /Stage 1 0\/1 \w+ failed Stage 2 0\/1 \w+ waiting/);
     await card.getByRole('button', { name: 'Resume' }).waitFor();
     await shows(page.locator('.page-title'), /Revision 1 is current/);
@@ -196,8 +197,8 @@ test('rollouts', { skip: missing }, async (t) => {
     await assertFits('configuration');
 
     await card.getByRole('link', { name: 'Watch' }).click();
-    await page.locator('.map-labels', { hasText: 'failed, stage 1' }).waitFor();
-    await shows(page.locator('.legend'), /in a later stage on 1 node/);
+    await page.locator('.node-card', { hasText: 'failed, stage 1' }).waitFor();
+    await shows(page.locator('.map'), /in a later stage/);
     await assertFits('stages');
 
     await open('');
@@ -238,7 +239,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await site.job.quiet('images', 'promote', 'late:1', 'stable');
     await site.job.quiet('images', 'rollout', 'late:stable', '--where', 'role=hv');
     await open('');
-    await shows(card, /Waiting 1 of 2 targets have late:1/);
+    await shows(card, /Waiting .*1 of 2 targets have late:1/);
   });
 
   assertCalm(page);

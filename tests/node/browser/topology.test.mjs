@@ -57,7 +57,7 @@ test('the map', { skip: missing }, async (t) => {
     const { members, special } = fake.cluster;
     const page = await open(tt, fake, ROLLOUT);
     for (const [member, state] of [[members[0], /complete/], [special.inUse, /in use/],
-      [members[6], /\d+ % done, receiving from berlin-01/], [special.full, /missing, no space/], [special.refusing, /refused/],
+      [members[6], /\d+% done, receiving from berlin-01/], [special.full, /missing, no space/], [special.refusing, /refused/],
       [special.failing, /failed/], [special.draining, /no replica/], [special.dead, /offline, no replica/]]) {
       assert.match(await textOf(mark(page, member)), state);
       assert.match(await textOf(row(page, member)), state);
@@ -152,7 +152,7 @@ test('the map', { skip: missing }, async (t) => {
         'GET /api/v1/nodes': { json: { items: members.slice(0, 1) } },
       }), '/nodes');
       await reload(page);
-      await shows(mark(page, members[1]), state === 'none' ? /free$/ : /not a member$/);
+      await shows(mark(page, members[1]), state === 'none' ? /^(?!.*not a member).*free$/ : /not a member/);
     }
   });
 
@@ -191,8 +191,8 @@ test('the map', { skip: missing }, async (t) => {
       const fake = await releasingCluster(tt, count, problems);
       const page = await open(tt, fake, '/');
       await page.setViewportSize(FIRST_SCREEN);
-      await shows(page.locator('.rollout').first(), /debian:stable Running .* \d+ downloading/);
-      await shows(mark(page, fake.cluster.members[0]), /downloading.*44%/);
+      await shows(page.locator('.rollout').first(), /debian:stable \d+% Running Preload .* 1 h 6 min left .* \d+ downloading/);
+      await shows(mark(page, fake.cluster.members[0]), count > 6 ? /downloading.*44%/ : /44%.*downloading/);
       await assertFirstScreen(page);
       const before = await page.locator('.map').boundingBox();
 

@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { html } from 'htm/preact';
 import { count } from '../../lib/format.js';
 import { isOffline } from '../../lib/graph.js';
+import { mostCards } from '../../lib/map/cards.js';
 import { trafficText } from '../../lib/map/flows.js';
 import { layOut } from '../../lib/map/layout.js';
 import { mapLinks, mapNode } from '../../lib/map/model.js';
@@ -11,6 +12,7 @@ import { now } from '../../state/node.js';
 import { rowOf, rows } from '../../state/node_rows.js';
 import { idOn, units } from '../../state/page.js';
 import { flows, flowSource, isFrozen, links, matches, nodes, setMapVisible } from '../../state/topology.js';
+import { stats } from '../../state/transfers.js';
 import { Button } from '../controls.js';
 import { LoneNode } from './map_lone.js';
 import { Flows, Legend } from './map_notes.js';
@@ -35,7 +37,7 @@ const leastZoom = 0.8;
 
 /**
  * Follows the width and the `max-height` of an element. Beside the details of a node, the picture shrinks a little
- * instead of changing its layout.
+ * instead of changing its layout. Cards cannot shrink, because their text is not part of the drawing.
  */
 function useSpace() {
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
@@ -45,7 +47,8 @@ function useSpace() {
     const element = /** @type {HTMLElement} */ (ref.current);
     const update = () => {
       setWidth((old) =>
-        (idOn('nodes') && element.clientWidth < old && element.clientWidth > leastZoom * old ? old : element.clientWidth));
+        (idOn('nodes') && nodes.peek().length > mostCards && element.clientWidth < old && element.clientWidth > leastZoom * old
+          ? old : element.clientWidth));
       setMostHeight(parseInt(getComputedStyle(element).maxHeight, 10) || Infinity);
     };
     // The height follows the width, and must not change inside the observer's callback.
@@ -97,7 +100,9 @@ export function TopologyMap({ search, statusOf, quantity, rollout, isBrief }) {
   const layout = useMemo(() => layOut(identities, width, site, mostHeight), [identities, width, site, mostHeight]);
   const lines = useStable(useMemo(() => mapLinks(links.value, byId), [all, byId]));
   const traffic = useStable(flows.value);
-  const input = useMemo(() => ({ layout, nodes: byId, links: lines, flows: traffic, inBits, measure }), [layout, byId, lines, traffic, inBits]);
+  const totals = layout.hasCards ? stats.value?.peers : undefined;
+  const input = useMemo(() => ({ layout, nodes: byId, links: lines, flows: traffic, totals, inBits, measure }),
+    [layout, byId, lines, traffic, totals, inBits]);
   const strokes = useMemo(() => width > 0 && all.length > 0 && clusterStrokes(input), [layout, lines, traffic, inBits]);
   const source = flowSource.value;
   const sentence = useMemo(() => trafficText(traffic, byId, { inBits, source, rollout }), [traffic, byId, inBits, source, rollout]);

@@ -37,7 +37,7 @@ export function Flows({ input: { layout, nodes, flows, inBits } }) {
 
 /** Says so if the map has only `drawn` of the links of this kind. @type {(input: Input, kind: string, drawn: number) => string} */
 function linkText({ layout, links }, kind, drawn) {
-  if (kind === 'direct') return layout.isLarge ? 'main links' : 'link';
+  if (kind === 'direct') return layout.isLarge ? 'main links' : layout.hasCards ? 'link, with its round-trip time' : 'link';
   const same = links.filter((it) => it.kind === kind);
   const word = kind === 'lost' ? 'failed' : [...new Set(same.map((it) => it.flaw ?? kind))].sort().join(' or ');
   return drawn < same.length ? `only ${kind === 'poor' ? 'the worst ' : ''}${drawn} of ${same.length} ${word} links` : `${word} link`;
@@ -60,7 +60,7 @@ const arrowSign = (kind, width) => html`
  */
 export function Legend({ input, strokes: { lines, arrows, isThinned }, quantity }) {
   const { layout, nodes } = input;
-  const all = [...nodes.values()];
+  const all = layout.hasCards ? [] : [...nodes.values()]; // a card explains itself
   /** @type {(some: typeof all) => boolean} */
   const hasBars = (some) => some.some((it) => placeOf(layout, it.id).barWidth);
   const [members, consumers] = ['member', 'consumer'].map((role) => all.filter((it) => it.role === role));
@@ -69,7 +69,7 @@ export function Legend({ input, strokes: { lines, arrows, isThinned }, quantity 
     <ul class="legend" aria-label="Legend">
       ${members.length > 0 && entry(nodeSign({ role: 'member' }, hasBars(members)), 'full member')}
       ${consumers.length > 0 && entry(nodeSign({}, hasBars(consumers)), 'consumer')}
-      ${!quantity ? entry(nodeSign({ done: 35 }, isBar), 'storage in use') : /** @type {const} */ (['arriving', 'waiting', 'complete', 'used']).map((kind) => {
+      ${!quantity ? !layout.hasCards && entry(nodeSign({ done: 35 }, isBar), 'storage in use') : /** @type {const} */ (['arriving', 'waiting', 'complete', 'used']).map((kind) => {
         const same = all.filter((it) => it.kind === kind);
         return same.length > 0 && entry(nodeSign({ kind, done: kind === 'arriving' ? 60 : same[0].done }, isBar),
           `${same[0].word} on ${count(same.length, 'node')}`);
@@ -78,7 +78,8 @@ export function Legend({ input, strokes: { lines, arrows, isThinned }, quantity 
       ${arrows.some((it) => it.isSum) && entry(arrowSign('sum', 2), 'all data from site to site')}
       ${['direct', 'relayed', 'poor', 'lost'].map((kind) => lines.some((it) => it.kind === kind) &&
         entry(html`<path class=${`map-link ${kind}`} d="M1 9H26" />`, linkText(input, kind, lines.filter((it) => it.kind === kind).length)))}
-      ${quantity && html`<li>The ${isBar ? 'bars' : 'rings'} show ${quantity}.</li>`}
+      ${quantity && html`<li>The ${layout.hasCards ? 'cards' : isBar ? 'bars' : 'rings'} show ${quantity}.</li>`}
+      ${input.totals?.some((it) => nodes.has(it.id) && it.in + it.out) && html`<li>The totals are this node’s, since its start.</li>`}
       ${layout.isSummed && html`<li>Select a site or a node for its details.</li>`}
     </ul>`;
 }

@@ -6,6 +6,7 @@ import { siteName } from '../../lib/graph.js';
 import { labeller, onCurve } from '../../lib/map/labels.js';
 import { arrowAt, captionsOf, hasRadialName, nodeStrokes, placeOf } from '../../lib/map/scene.js';
 import { nodesHref } from '../../state/subject.js';
+import { NodeCards } from './map_cards.js';
 import { arrowMarks, captionMark, keyOf, lineMarks, motionMarks, nodeMark, radialName, sectorMark } from './map_marks.js';
 /** @import { Layout } from '../../lib/map/layout.js' */
 /** @import { MapNode } from '../../lib/map/model.js' */
@@ -32,12 +33,13 @@ function stepFocus(event) {
 /** @type {(layout: Layout) => string} */
 const viewOf = ({ width, height }) => `0 0 ${width} ${height}`;
 
-/** @type {(layout: Layout, strokes: Strokes) => unknown} */
-const strokeLayers = (layout, { lines, arrows }) => html`
+/** @type {(layout: Layout, strokes: Strokes, own?: string) => unknown} `own` is the node whose links stand out */
+const strokeLayers = (layout, { lines, arrows }, own) => html`
   <div class="map-strokes" aria-hidden="true">
     <svg viewBox=${viewOf(layout)}>
       ${layout.sectors.length > 1 && layout.sectors.map((it) => sectorMark(layout, it))}
-      ${lineMarks(lines.filter((it) => it.kind === 'direct'))}
+      ${[false, true].map((isOwn) => html`<g class=${isOwn && 'own'}>${
+        lineMarks(lines.filter((it) => it.kind === 'direct' && isOwn === Boolean(own && [it.from, it.to].includes(own))))}</g>`)}
       ${arrowMarks(arrows)}
       ${lineMarks(lines.filter((it) => it.kind !== 'direct'))}
     </svg>
@@ -68,12 +70,13 @@ function labelLayer(input, strokes) {
 /** Dims the map, and draws some nodes again. @type {(input: Input, strokes: Strokes & { ids: string[] }, chosen?: string) => unknown} */
 function focusLayer(input, strokes, chosen) {
   const place = chosen && placeOf(input.layout, chosen);
+  const hasDiscs = !input.layout.hasCards; // cards rise above the veil instead
   return html`
     <svg class="map-focus" aria-hidden="true" viewBox=${viewOf(input.layout)}>
       ${lineMarks(strokes.lines)}${arrowMarks(strokes.arrows)}
       <g class="map-motion">${strokes.arrows.length > 0 && motionMarks(strokes.arrows)}</g>
-      ${strokes.ids.map((id) => nodeMark(nodeOf(input, id), placeOf(input.layout, id)))}
-      ${place && html`<circle class="map-chosen" cx=${place.x} cy=${place.y} r=${place.radius + 3} />`}
+      ${hasDiscs && strokes.ids.map((id) => nodeMark(nodeOf(input, id), placeOf(input.layout, id)))}
+      ${hasDiscs && place && html`<circle class="map-chosen" cx=${place.x} cy=${place.y} r=${place.radius + 3} />`}
       ${captionsOf(input, strokes, strokes.ids, true).map(captionMark)}
     </svg>`;
 }
@@ -120,16 +123,18 @@ export function MapPicture({ input, strokes, selected, found, onSite }) {
   const focus = [pointed, selected].find((id) => input.nodes.has(id));
   const arrow = !focus && !found && strokes.arrows.find((it) => keyOf(it) === pointed);
   // Preact skips the elements that it has already rendered.
-  const lower = useMemo(() => strokeLayers(input.layout, strokes), [strokes]);
-  const marks = useMemo(() => nodeLayer(input), [input.nodes, input.layout, nodesHref()]);
+  const lower = useMemo(() => strokeLayers(input.layout, strokes,
+    [...input.nodes.values()].find((it) => it.isOwn && input.layout.hasCards)?.id), [strokes]);
+  const marks = useMemo(() => !input.layout.hasCards && nodeLayer(input), [input.nodes, input.layout, nodesHref()]);
   const labels = useMemo(() => labelLayer(input, strokes), [input, strokes]);
-  const { width, height, isLarge, canOpen } = input.layout;
+  const { width, height, isLarge, canOpen, hasCards } = input.layout;
+  const inFocus = focus ? nodeStrokes(input, focus) : found && { lines: [], arrows: [], ids: found };
   return html`
-    <div class=${`map-layers ${isLarge ? 'large' : ''} ${canOpen ? 'can-open' : ''} ${focus || found ? 'dimmed' : ''}`}
+    <div class=${`map-layers ${isLarge ? 'large' : hasCards ? 'small' : ''} ${canOpen ? 'can-open' : ''} ${focus || found ? 'dimmed' : ''}`}
       style=${{ aspectRatio: `${width} / ${height}` }}
       onPointerMove=${point} onPointerLeave=${leave} onFocusIn=${enter} onFocusOut=${leave} onClick=${click}>
-      ${lower}${marks}${labels}
-      ${focus ? focusLayer(input, nodeStrokes(input, focus), focus) : found && focusLayer(input, { lines: [], arrows: [], ids: found })}
+      ${lower}${marks || html`<${NodeCards} input=${input} raised=${inFocus?.ids} chosen=${focus} onKeyDown=${stepFocus} />`}${labels}
+      ${inFocus && focusLayer(input, inFocus, focus)}
       ${arrow && flowLayer(input, arrow)}
     </div>`;
 }

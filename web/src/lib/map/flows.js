@@ -71,11 +71,11 @@ function ratesText(flows, nodes, inBits) {
  */
 function shareText(flows, consumers, rollout) {
   if (rollout?.bytes_fetched && rollout.bytes_from_consumers)
-    return ` So far, the hosts sent each other ${percent(rollout.bytes_from_consumers, rollout.bytes_fetched)}\u00a0% of the data for ${
+    return ` So far, the hosts sent each other ${percent(rollout.bytes_from_consumers, rollout.bytes_fetched)}% of the data for ${
       visible(`${rollout.name}:${rollout.version}`)}.`;
   const hosts = consumers.size > 1 ? consumers : new Set(flows.map((it) => it.to));
   const mutual = totalOf(flows.filter((it) => hosts.has(it.from) && hosts.has(it.to)));
-  return mutual && mutual < totalOf(flows) ? ` The hosts send each other ${percent(mutual, totalOf(flows))}\u00a0% of it.` : '';
+  return mutual && mutual < totalOf(flows) ? ` The hosts send each other ${percent(mutual, totalOf(flows))}% of it.` : '';
 }
 
 /** @type {(flows: Flow[], nodes: Map<string, Identity>, options: { inBits: boolean, source: FlowSource, rollout?: Rest.Rollout }) => string} */
@@ -84,5 +84,6 @@ export function trafficText(flows, nodes, { inBits, source, rollout }) {
   if (nodes.size < 2) return '';
   if (source === 'none') return 'Measuring the traffic…';
   if (source === 'links' && consumers.size > 1) return 'This node’s version does not report the traffic between consumers.';
-  return (flows.length ? ratesText(flows, nodes, inBits) : 'No data is moving.') + shareText(flows, consumers, rollout);
+  return (flows.length ? ratesText(flows, nodes, inBits) : 'No data is moving.') +
+    ([...nodes.values()].some((it) => it.role) ? shareText(flows, consumers, rollout) : '');
 }

@@ -22,8 +22,8 @@ export function shortened(text, most = mostLetters) {
 export const overlap = (a, b) => Math.max(0, (a.width + b.width) / 2 - Math.abs(a.x - b.x)) *
   Math.max(0, (a.height + b.height) / 2 - Math.abs(a.y - b.y));
 
-/** @type {(mark: Pose & Pick<Place, 'radius' | 'barWidth'>) => Box} */
-export const boxOf = ({ x, y, angle, radius, barWidth }) => (barWidth
+/** @type {(mark: Pose & Pick<Place, 'radius' | 'barWidth' | 'card'>) => Box} */
+export const boxOf = ({ x, y, angle, radius, barWidth, card }) => (card ? { x, y, ...card } : barWidth
   ? { x, y, width: Math.max(barWidth, 2 * radius * Math.abs(Math.cos(angle))), height: Math.max(barWidth, 2 * radius * Math.abs(Math.sin(angle))) }
   : { x, y, width: 1.7 * radius, height: 1.7 * radius });
 
@@ -49,14 +49,14 @@ export const aroundSector = ({ ring }, { start, end }) => [36, 62, 96, -22, -60]
  * @param {Measure} measure
  * @param {Box[]} obstacles
  * @param {Curve[]} curves
- * @returns {(lines: string[], anchors: Anchor[], options?: { isRequired?: boolean, zoom?: number, own?: Curve, owner?: Place }) => Label | null}
+ * @returns {(lines: string[], anchors: Anchor[], options?: { isRequired?: boolean, zoom?: number, padding?: number, own?: Curve, owner?: Place }) => Label | null}
  */
 export function labeller(layout, measure, obstacles, curves) {
   const taken = [...obstacles];
   const points = curves.flat();
-  return (lines, anchors, { isRequired = false, zoom = 1, own = [], owner } = {}) => {
-    const width = zoom * Math.max(...lines.map((line, i) => measure(line, !i))) + 6;
-    const height = zoom * lineHeight * lines.length + 1;
+  return (lines, anchors, { isRequired = false, zoom = 1, padding = 0, own = [], owner } = {}) => {
+    const width = zoom * Math.max(...lines.map((line, i) => measure(line, !i))) + 6 + padding;
+    const height = zoom * lineHeight * lines.length + 1 + padding;
     let [best, leastCost] = [/** @type {Box | null} */ (null), Infinity];
     for (const [rank, { x, y, angle }] of anchors.entries()) {
       if (leastCost <= rank / 4 + (layout.isLarge ? 2 : 0)) break; // a large map accepts one crossing, to save time

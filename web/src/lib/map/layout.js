@@ -1,13 +1,15 @@
 // The positions of the nodes. Each site is a sector of an ellipse, with its consumers on the outer ring and its
-// full members on the inner one. The layout gets no measurements, so none can move a node.
+// full members on the inner one. A few nodes are cards instead. The layout gets no measurements, so none can move a node.
 import { byName } from '../format.js';
+import { placeCards } from './cards.js';
 import { clamp, ellipse, mix, moved, trace } from './geometry.js';
 /** @import { Curve, Pose } from './geometry.js' */
 
 /** @typedef {{ id: string, name: string, site: string, role: 'member' | 'consumer' | null }} Identity */
 /**
- * A node is a disc, or a bar that points outwards if its ring is crowded. `radius` is half of a bar's length.
- * @typedef {Pose & { id: string, name: string, site: string, turn: number, scale: number, radius: number, barWidth: number }} Place
+ * A node is a card, a disc, or a bar that points outwards if its ring is crowded. `radius` is half of a bar's length.
+ * @typedef {Pose & { id: string, name: string, site: string, turn: number, scale: number, radius: number, barWidth: number,
+ *   card?: { width: number, height: number } }} Place
  */
 /** @typedef {{ name: string, size: number, start: number, end: number }} Sector `start` and `end` are turns */
 /** @typedef {ReturnType<typeof layOut>} Layout */
@@ -39,8 +41,8 @@ function bySite(nodes) {
 /** The margins hold the names. @type {(count: number, width: number, isOpen: boolean, mostHeight: number) => { height: number, ring: ReturnType<typeof ellipse> }} */
 function frameOf(count, width, isOpen, mostHeight) {
   const isNarrow = width < narrow;
-  const [marginX, marginY] = isNarrow ? [count > mostSmall ? 24 : 44, 78] : [112, isOpen ? 96 : count < 5 ? 78 : 66];
-  const mostY = count < 3 ? 40 : count < 5 ? 150 : count < 9 ? 225 : 262;
+  const [marginX, marginY] = isNarrow ? [count > mostSmall ? 24 : 44, 78] : [112, isOpen ? 96 : 66];
+  const mostY = count < 9 ? 225 : 262;
   const rx = clamp(width / 2 - marginX, 40, Math.max(170, 1.3 * mostY));
   const ry = Math.min(mostY, (isNarrow ? 1.5 : 1.15) * rx, mostHeight / 2 - marginY);
   return { height: 2 * (ry + marginY), ring: ellipse({ x: width / 2, y: ry + marginY }, rx, ry) };
@@ -72,9 +74,9 @@ export function layOut(nodes, width, wanted = null, mostHeight = Infinity) {
   const canOpen = isLarge && hasSectors;
   const openIndex = canOpen ? sites.findIndex((it) => it.name === wanted) : -1;
   const isSummed = canOpen && openIndex < 0;
-  const { height, ring } = frameOf(nodes.length + Number(hasSectors && nodes.length === 2), width, openIndex >= 0, mostHeight);
+  const { height, ring } = frameOf(nodes.length, width, openIndex >= 0, mostHeight);
   const inside = sum(sites.map((it) => it.rings[1].length));
-  const scales = [1, inside > 6 || openIndex >= 0 || (isSummed && width < narrow) ? 0.6 : isSummed ? 0.51 : inside > 1 || hasSectors ? 0.42 : Number(nodes.length === 2)];
+  const scales = [1, inside > 6 || openIndex >= 0 || (isSummed && width < narrow) ? 0.6 : isSummed ? 0.51 : inside > 1 || hasSectors ? 0.42 : 0];
 
   const memberWeight = inside > mostProminent ? 1 / scales[1] : Math.max(1, nodes.length / 12);
   const weights = sites.map(({ rings }) => Math.max(rings[0].length, rings[1].length * memberWeight, nodes.length / 30) + evenWeight);
@@ -95,19 +97,18 @@ export function layOut(nodes, width, wanted = null, mostHeight = Infinity) {
       const pitch = pitchOf(level, i === openIndex);
       const barWidth = pitch < leastDiscPitch ? clamp(0.72 * pitch, 1, 14) : 0;
       const radius = barWidth ? 11 : clamp(0.3 * pitch, 16, width < narrow || isLarge ? 18 : 25);
-      const scale = nodes.length > 1 ? scales[level] : 0;
+      const scale = scales[level];
       for (const [k, { id, name }] of members.entries()) {
-        const turn = hasSectors ? mix(start, end, (k + 0.5) / members.length)
-          : nodes.length === 2 ? 0.75 + places.size / 2 : (k + (inside && !level ? 0.5 : 0)) / members.length;
+        const turn = hasSectors ? mix(start, end, (k + 0.5) / members.length) : (k + (inside && !level ? 0.5 : 0)) / members.length;
         const { x, y, angle } = ring.at(turn, scale);
         places.set(id, { x, y, angle, id, name, site, turn, scale, radius, barWidth });
       }
     }
   const discs = [...places.values()].filter((it) => !it.barWidth);
-  // A triangle does not reach the bottom of the ring.
-  const unused = nodes.length === 3 && !hasSectors && !inside ? ring.at(1 / 2).y - ring.at(1 / 3).y : 0;
-  return { width, height: height - unused, ring, sectors, places, discs, isLarge, canOpen, isSummed,
-    isNarrow: width < narrow, openSite: openIndex < 0 ? null : wanted, rail: isSummed ? 0.38 : 0.88, innerScale: inside ? scales[1] : 0.38 };
+  const cards = placeCards([1, 0].flatMap((level) => sites.flatMap((it) => it.rings[level])), width, mostHeight);
+  return { width, height, ring, sectors, places, discs, isLarge, canOpen, isSummed, hasCards: false, isColumn: false,
+    isNarrow: width < narrow, openSite: openIndex < 0 ? null : wanted, rail: isSummed ? 0.38 : 0.88, innerScale: inside ? scales[1] : 0.38,
+    ...cards && { ...cards, hasCards: true, sectors: [], discs: [] } };
 }
 
 /** The arc of a sector at `scale`, moved outwards by `offset` pixels. @type {(layout: Layout, sector: Sector, scale: number, offset?: number) => Curve} */

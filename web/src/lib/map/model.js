@@ -17,6 +17,7 @@ import { marks, statusTones } from '../node_status.js';
  * @property {string} note the line below the name
  * @property {string} description all that is known, for the pointer and for screen readers
  * @property {boolean} isOwn
+ * @property {boolean} hasSubject `kind`, `word` and `done` describe an image or configuration
  */
 /** @typedef {Identity & NodeState} MapNode */
 /** @typedef {{ from: string, to: string, kind: 'direct' | 'relayed' | 'poor' | 'lost', text: string, flaw?: 'slow' | 'lossy' }} MapLink */
@@ -45,7 +46,7 @@ export function mapNode(node, row, status, now) {
   const [tone, note] = (isUnknown ? highlights[0] : highlights.find(([it]) => it === 'bad') ?? highlights.find(([it]) => it === 'warn')) ??
     ['', use || remark || (own.includes('old version') ? 'old version' : '')];
   return {
-    id, name: nodeName(node), site: data.site ?? '', isOwn: data.state === 'self',
+    id, name: nodeName(node), site: data.site ?? '', isOwn: data.state === 'self', hasSubject: Boolean(status),
     role: own.includes('consumer') ? 'consumer' : row?.isMember ? 'member' : null,
     kind, word: isUnknown ? 'unknown' : status?.word ?? kind, tone: /** @type {NodeState['tone']} */ (tone), note,
     done: /complete|used/.test(kind) ? 100 : (status ? status.done : fullness({ used: data.used, free })) ?? 0,

@@ -1,4 +1,5 @@
 // The course of a line between two nodes, or between two sites.
+import { cardRoute } from './cards.js';
 import { between, bezier, bow, clamp, distance, mix, moved, trace, trimmed } from './geometry.js';
 /** @import { Curve, Point } from './geometry.js' */
 /** @import { Box } from './labels.js' */
@@ -49,7 +50,8 @@ function withinSector({ ring, sectors, innerScale }, a, b, lane) {
 
 /** Lane 1 keeps to the right of lane 0, which separates the two directions. @type {(layout: Layout, a: Place, b: Place, lane?: number) => Curve} */
 export function nodeRoute(layout, a, b, lane = 0) {
-  const { ring, isLarge, isSummed } = layout;
+  const { ring, isLarge, isSummed, hasCards } = layout;
+  if (hasCards) return cardRoute(layout, a, b, lane);
   const [from, to] = [portOf(a), portOf(b)];
   let curve;
   if (isSummed && a.site === b.site) curve = withinSector(layout, a, b, lane);

@@ -1,11 +1,13 @@
 // Selects the lines, arrows and labels of the map: those of the complete cluster, or those of one node.
 import { count, rate } from '../format.js';
 import { siteName } from '../graph.js';
+import { totalTexts } from './card_facts.js';
 import { mainSources, sumBy } from './flows.js';
-import { arrowOf, clamp, distance, distanceTo, mix, moved, pathOf } from './geometry.js';
+import { along, arrowOf, clamp, distance, distanceTo, mix, moved, pathOf } from './geometry.js';
 import { aroundNode, aroundSector, boxOf, labeller, lineHeight, onCurve, shortened } from './labels.js';
 import { arcOf } from './layout.js';
 import { fanRoute, middleOf, nodeRoute, siteRoute, spoke, trunk } from './routes.js';
+/** @import { Total } from './card_facts.js' */
 /** @import { Flow } from './flows.js' */
 /** @import { Curve, Point } from './geometry.js' */
 /** @import { Label, Measure } from './labels.js' */
@@ -14,9 +16,10 @@ import { fanRoute, middleOf, nodeRoute, siteRoute, spoke, trunk } from './routes
 
 /**
  * Both ends of each link and flow are in `nodes`, and the fastest flow is first.
- * @typedef {{ layout: Layout, nodes: Map<string, MapNode>, links: MapLink[], flows: Flow[], inBits: boolean, measure: Measure }} Input
+ * @typedef {{ layout: Layout, nodes: Map<string, MapNode>, links: MapLink[], flows: Flow[], totals?: Total[], inBits: boolean,
+ *   measure: Measure }} Input
  */
-/** @typedef {Pick<MapLink, 'kind' | 'text'> & { curve: Curve }} Line */
+/** @typedef {Pick<MapLink, 'kind' | 'text'> & { curve: Curve, from?: string, to?: string }} Line a bundle has no ends */
 /** @typedef {Flow & { curve: Curve, width: number, shaft: string, head: string, isSum: boolean, ends: string, rate: string }} Arrow */
 /** @typedef {{ lines: Line[], arrows: Arrow[] }} Strokes */
 /** @typedef {Label & { kind: string, place?: Place, site?: string }} Caption `kind` has its CSS classes */
@@ -28,7 +31,7 @@ const mostNamed = 40;
 const leastFed = 8; // the main source of so many nodes has a name, also among bars
 const mostRated = 6; // arrows that show their rate
 const mostSparse = 7; // up to so many nodes, labels also avoid idle links
-const mostTimed = 4; // up to so many nodes, idle links show their round-trip time
+const mostTimed = 4; // up to so many nodes, the links between other nodes show their round-trip time
 export const radialLetters = 12;
 
 /** @type {(layout: Layout, id: string) => Place} */
@@ -39,7 +42,7 @@ export const hasRadialName = (layout, place) =>
   place.site === layout.openSite && place.scale === 1 && place.barWidth >= 8 && !layout.isNarrow;
 
 /** @type {(layout: Layout, link: MapLink) => Line} */
-const lineOf = (layout, { from, to, kind, text }) => ({ kind, text, curve: nodeRoute(layout, placeOf(layout, from), placeOf(layout, to)) });
+const lineOf = (layout, { from, to, kind, text }) => ({ from, to, kind, text, curve: nodeRoute(layout, placeOf(layout, from), placeOf(layout, to)) });
 
 /** One of a few full members among consumers. @type {(place: Place) => boolean} */
 const isCentral = (place) => place.scale < 1 && !place.barWidth;
@@ -147,6 +150,38 @@ function feedersOf(arrows) {
   return arrows.filter(({ from, isSum }) => !isSum && fed.set(from, (fed.get(from) ?? 0) + 1).get(from) === leastFed).map((it) => it.from);
 }
 
+const cardShares = [0.5, 0.42, 0.58, 0.34, 0.66, 0.27, 0.73, 0.2, 0.8];
+const padding = 8; // around the text of a label between cards
+
+/**
+ * One label for each pair of cards: its flaw, its rates or else its round-trip time, and the totals of this node.
+ * @type {(input: Input, strokes: Strokes, isFocus: boolean) => Caption[]}
+ */
+function cardCaptions({ layout, nodes, totals, measure }, { lines, arrows }, isFocus) {
+  /** @type {(it: { from?: string, to?: string }) => string} */
+  const pairOf = ({ from, to }) => [from, to].sort().join();
+  const all = [...arrows, ...lines];
+  const put = labeller(layout, measure, [...layout.places.values()].map(boxOf), all.map((it) => it.curve));
+  const labels = [...new Set(all.map(pairOf))].map((pair) => {
+    const line = lines.find((it) => pairOf(it) === pair);
+    const flows = arrows.filter((it) => pairOf(it) === pair);
+    const [{ from = '', to = '', curve }] = [...line ? [line] : [], ...flows];
+    const peer = nodes.get(from)?.isOwn ? to : nodes.get(to)?.isOwn && from;
+    const flaw = line?.kind !== 'direct' && line?.text;
+    const isTimed = !flows.length && (isFocus || (layout.isColumn ? nodes.size < mostTimed : peer || nodes.size <= mostTimed));
+    const texts = [flaw || (isTimed && line?.text),
+      ...flows.map((it) => (flows.length > 1 && !layout.isColumn ? `${it.rate} to ${shortened(placeOf(layout, it.to).name, radialLetters)}` : it.rate)),
+      ...totalTexts(totals?.find(({ id }) => id === peer && !layout.isColumn))].filter((it) => typeof it === 'string' && it);
+    return { texts: /** @type {string[]} */ (texts), curve, own: [...line?.curve ?? [], ...flows.flatMap((it) => it.curve)],
+      kind: flaw ? (line?.kind === 'lost' ? 'bad' : 'warn') : flows.length ? 'rate' : 'delay' };
+  });
+  // The largest labels are the hardest to place.
+  return labels.filter((it) => it.texts.length).sort((a, b) => b.texts.length - a.texts.length).flatMap(({ texts, curve, own, kind }) => {
+    const label = put(texts, cardShares.map((share) => along(curve, share)).map(({ x, y }) => ({ x, y })), { padding, own });
+    return label ? { ...label, kind: `boxed ${kind}` } : [];
+  });
+}
+
 /**
  * The labels that fit, in the order of their importance.
  * @param {Input} input
@@ -156,6 +191,7 @@ function feedersOf(arrows) {
  */
 export function captionsOf(input, { lines, arrows }, ids, isFocus = false) {
   const { layout, nodes, measure } = input;
+  if (layout.hasCards) return cardCaptions(input, { lines, arrows }, isFocus);
   const places = isFocus ? ids.map((id) => placeOf(layout, id)) : [...layout.places.values()];
   const radial = isFocus ? [] : places.filter((it) => hasRadialName(layout, it));
   const marked = lines.filter((it) => it.kind !== 'direct');
@@ -200,7 +236,7 @@ export function captionsOf(input, { lines, arrows }, ids, isFocus = false) {
   for (const kind of ['relayed', 'lost', ...layout.isLarge && !isFocus ? [] : ['poor']])
     for (const it of marked.filter((line) => line.kind === kind).slice(0, 3)) addOn(it.curve, it.text, kind === 'lost' ? 'bad' : 'warn');
   for (const it of arrows.slice(0, layout.isLarge ? 0 : isFocus ? 2 * mostRated : mostRated)) addOn(it.curve, it.rate, 'rate');
-  if (!arrows.length && (isFocus ? !layout.isLarge : nodes.size <= mostTimed))
+  if (!arrows.length && isFocus && !layout.isLarge)
     for (const it of lines) if (it.kind === 'direct') addOn(it.curve, it.text, 'delay');
   return captions;
 }
