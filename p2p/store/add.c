@@ -100,6 +100,7 @@ struct store_add {
     struct store_tag tag;
     bool had_tag; /* of this name, before */
     struct store_tag old_tag;
+    bool is_old_cached; /* the blob of `old_tag` has become a cached file */
     uint8_t file_name[STORE_NAME_MAX];
     size_t file_name_len; /* 0: none */
     store_added_fn *done;
@@ -809,8 +810,10 @@ static void finish_add(struct store_add *a)
     const struct hash *h = &a->added.hash;
 
     a->added.created = a->change != ROW_SAME;
-    if (a->owner == ROW_ASKED)
+    if (a->owner == ROW_ASKED || a->owner == ROW_HELD)
         table_keep(s, h);
+    if (a->is_old_cached)
+        table_release(s, &a->old_tag.hash);
     if (a->change == ROW_MADE)
         store_tell(s, STORE_ADDED, h, a->size, NULL);
     if (a->change != ROW_SAME)
@@ -828,14 +831,18 @@ static enum err put_names(struct store_add *a, struct db *db)
     struct slice name = {a->file_name, a->file_name_len};
     enum err e = ERR_OK;
 
-    if (a->owner == ROW_CACHED)
+    if (a->owner == ROW_CACHED || a->owner == ROW_HELD)
         e = automatic_unmark(db, &a->added.hash);
     if (e == ERR_OK && name.len > 0)
         e = name_row_add(db, &a->added.hash, &name, clock_wall_ms());
     if (e != ERR_OK || !a->has_tag)
         return e;
     a->had_tag = tag_row_get(db, a->tag.name, &a->old_tag) == ERR_OK;
-    return tag_row_set(db, &a->tag);
+    e = a->owner == ROW_HELD ? tag_row_hold(db, &a->tag)
+                             : tag_row_set(db, &a->tag);
+    a->is_old_cached =
+        e == ERR_OK && a->had_tag && tag_left_cached(db, &a->old_tag);
+    return e;
 }
 
 /* ---- by-products --------------------------------------------------------*/
@@ -850,6 +857,8 @@ static enum err find_owner(struct db *db, const struct store_add *a,
                            enum row_owner *out)
 {
     *out = a->owner;
+    if (a->owner == ROW_HELD)
+        return refs_claim(db, &a->added.hash, out);
     return a->owner == ROW_CACHED ? refs_adopt(db, &a->added.hash, out)
                                   : ERR_OK;
 }
@@ -1363,7 +1372,11 @@ void store_add_for_docs(struct store_add *a)
 
 void store_add_keep(struct store_add *a, enum store_keep keep)
 {
-    a->owner = keep == STORE_KEEP_CACHE ? ROW_CACHED : ROW_ASKED;
+    static const enum row_owner owners[] = {[STORE_KEEP] = ROW_ASKED,
+                                            [STORE_KEEP_CACHE] = ROW_CACHED,
+                                            [STORE_KEEP_TAG] = ROW_HELD};
+
+    a->owner = owners[keep];
 }
 
 static enum err find_hash(struct job *j)
@@ -1444,6 +1457,7 @@ void store_add_finish(struct store_add *a, const struct hash *expected,
     struct store *s = a->store;
     enum err e = a->failed;
 
+    assert(tag != NULL || a->owner != ROW_HELD);
     a->has_expected = expected != NULL;
     if (expected != NULL)
         a->expected = *expected;

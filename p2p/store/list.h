@@ -133,7 +133,13 @@ void tag_copy_name(char to[static STORE_TAG_MAX + 1], const char *from);
 /* ERR_NOT_FOUND. */
 ERR_RESULT enum err tag_row_get(struct db *db, const char *name,
                                 struct store_tag *out);
+/* Set the tag, and keep its blob even after the tag is removed. */
 ERR_RESULT enum err tag_row_set(struct db *db, const struct store_tag *tag);
+/* Set the tag, and make its blob ROW_HELD unless it is ROW_ASKED. ERR_NOT_FOUND: it has no row. */
+ERR_RESULT enum err tag_row_hold(struct db *db, const struct store_tag *tag);
+/* After the tag `old` was moved: is its former blob a cached file? If so, call table_release()
+ * after the commit. */
+bool tag_left_cached(struct db *db, const struct store_tag *old);
 /* `out` is what it was. *is_cached: its blob has become a by-product. ERR_NOT_FOUND. */
 ERR_RESULT enum err tag_row_delete(struct db *db, const char *name,
                                    struct store_tag *out, bool *is_cached);

@@ -190,10 +190,14 @@ void store_add_for_docs(struct store_add *a);
 
 /* [any] Before store_add_finish(): how long the blob stays. A by-product is deleted when
  * room is needed, the least recently used first, unless something else needs the blob. A
- * new one is safe for STORE_CACHE_SAFE_MS, so that a collection can take it. */
+ * new one is safe for STORE_CACHE_SAFE_MS, so that a collection can take it.
+ *
+ * STORE_KEEP_TAG requires a tag in store_add_finish(). When its last tag is moved or deleted, the
+ * blob becomes a cached file that can be evicted at once. No value shortens an earlier STORE_KEEP. */
 enum store_keep {
-    STORE_KEEP,      /* until somebody deletes it */
-    STORE_KEEP_CACHE /* a by-product */
+    STORE_KEEP,       /* until somebody deletes it */
+    STORE_KEEP_CACHE, /* a by-product */
+    STORE_KEEP_TAG    /* while it has a tag; not for store_add_batch() */
 };
 #define STORE_CACHE_SAFE_MS UINT64_C(3600000)
 void store_add_keep(struct store_add *a, enum store_keep keep);

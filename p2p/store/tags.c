@@ -126,7 +126,7 @@ static enum err put_tag(struct db *db, const struct store_tag *tag)
     sqlite3_stmt *st;
     struct store_tag old;
     enum err found = tag_row_get(db, tag->name, &old), e;
-    bool is_cached; /* its next user notices that */
+    bool is_cached; /* callers use tag_left_cached() */
 
     if (found != ERR_OK && found != ERR_NOT_FOUND)
         return found;
@@ -155,6 +155,13 @@ enum err tag_row_set(struct db *db, const struct store_tag *tag)
     return e == ERR_OK ? refs_keep(db, &tag->hash) : e;
 }
 
+bool tag_left_cached(struct db *db, const struct store_tag *old)
+{
+    struct row row;
+
+    return row_get(db, &old->hash, &row) == ERR_OK && row.owner == ROW_CACHED;
+}
+
 /* Advance `*child` to the next child that is not durable by its row. ERR_BUSY if there is one. */
 static enum err check_children(struct db *db, const struct hash *parent,
                                struct hash *child)
@@ -180,13 +187,11 @@ static enum err check_children(struct db *db, const struct hash *parent,
     return e;
 }
 
-static enum err tag_row_hold(struct db *db, const struct store_tag *tag)
+enum err tag_row_hold(struct db *db, const struct store_tag *tag)
 {
     struct row row;
     enum err e = row_get(db, &tag->hash, &row);
 
-    if (e == ERR_OK && row.state != ROW_COMPLETE)
-        e = ERR_NOT_FOUND;
     if (e == ERR_OK && row.owner != ROW_ASKED && row.owner != ROW_HELD)
         e = set_owner(db, &tag->hash, &row, ROW_HELD);
     return e == ERR_OK ? put_tag(db, tag) : e;
@@ -318,9 +323,12 @@ static void start_request(struct tag_request *r, const char *name,
 static enum err set_tag(struct db *db, void *arg)
 {
     struct tag_request *r = arg;
+    enum err e;
 
     r->had_old = tag_row_get(db, r->tag.name, &r->old) == ERR_OK;
-    return tag_row_set(db, &r->tag);
+    e = tag_row_set(db, &r->tag);
+    r->is_cached = e == ERR_OK && r->had_old && tag_left_cached(db, &r->old);
+    return e;
 }
 
 static void answer_set(enum err e, void *arg)
@@ -328,6 +336,8 @@ static void answer_set(enum err e, void *arg)
     const struct tag_request *r = arg;
 
     if (e == ERR_OK) {
+        if (r->is_cached)
+            table_release(r->store, &r->old.hash);
         if (r->had_old && !hash_equal(&r->old.hash, &r->tag.hash))
             store_tell(r->store, STORE_UNTAGGED, &r->old.hash, 0, r->old.name);
         table_keep(r->store, &r->tag.hash);
@@ -396,6 +406,8 @@ static enum err hold_tag(struct job *j, struct db *db)
     /* Every store has the empty blob, so no download creates its row. */
     if (e == ERR_NOT_FOUND && hash_equal(&r->tag.hash, &HASH_EMPTY))
         return put_tag(db, &r->tag);
+    if (e == ERR_OK && row.state != ROW_COMPLETE)
+        return ERR_NOT_FOUND;
     return e == ERR_OK ? tag_row_hold(db, &r->tag) : e;
 }
 

@@ -5,8 +5,8 @@ void upload_target_apply(const struct upload_target *target,
 {
     if (target->name_len > 0)
         (void)!store_add_name(add, target->name, target->name_len);
-    if (target->is_cached)
-        store_add_keep(add, STORE_KEEP_CACHE);
+    if (target->keep != STORE_KEEP)
+        store_add_keep(add, target->keep);
 }
 
 void upload_target_finish(const struct upload_target *target,

@@ -12,10 +12,11 @@ struct upload_target {
     char tag[STORE_TAG_MAX + 1]; /* "": none */
     uint8_t name[STORE_NAME_MAX];
     size_t name_len; /* 0: none */
-    bool is_cached;
+    enum store_keep
+        keep; /* STORE_KEEP_TAG only with a tag, and without a name */
 };
 
-/* Pass the name and `is_cached` to the add. */
+/* Pass the name and `keep` to the add. */
 void upload_target_apply(const struct upload_target *target,
                          struct store_add *add);
 

@@ -445,6 +445,7 @@ void store_add_batch(struct store *s, struct store_batch_item *items,
                      size_t len, enum store_keep keep, store_done_fn *done,
                      void *arg)
 {
+    assert(keep != STORE_KEEP_TAG);
     start_batch(s, items, len,
                 keep == STORE_KEEP_CACHE ? ROW_CACHED : ROW_ASKED, done, arg);
 }

@@ -101,6 +101,9 @@ bool upload_is_welcome(struct call *c);
 bool upload_read_target(struct call *c, const char *hash,
                         struct upload_target *out);
 
+/* The same for a folder, which has no expected hash and refuses keep=tag. */
+bool upload_read_folder_target(struct call *c, struct upload_target *out);
+
 /* An upload in progress; other jobs may embed it as their first member. It has no
  * timeout, because a flush can take arbitrarily long. After ERR_MISMATCH, `added.hash`
  * is the hash of the content that arrived. */

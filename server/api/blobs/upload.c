@@ -710,14 +710,43 @@ static bool read_name(struct call *c, struct upload_target *out)
     return out->name_len > 0;
 }
 
+static bool read_folder_keep(struct call *c, struct upload_target *out)
+{
+    const char *keep = uri_param(&c->uri, "keep");
+
+    if (keep == NULL)
+        return true;
+    if (strcmp(keep, "cache") != 0)
+        return refuse_param(
+            c, "keep", "for a folder, the value of keep must be \"cache\"");
+    out->keep = STORE_KEEP_CACHE;
+    return true;
+}
+
+/* `out` already has the tag and the name. */
 static bool read_keep(struct call *c, struct upload_target *out)
 {
     const char *keep = uri_param(&c->uri, "keep");
 
-    out->is_cached = keep != NULL && strcmp(keep, "cache") == 0;
-    if (keep == NULL || out->is_cached)
+    if (keep == NULL)
         return true;
-    return refuse_param(c, "keep", "the value of keep must be \"cache\"");
+    if (strcmp(keep, "cache") == 0) {
+        out->keep = STORE_KEEP_CACHE;
+        return true;
+    }
+    if (strcmp(keep, "tag") != 0)
+        return refuse_param(c, "keep",
+                            "the value of keep must be \"cache\" or \"tag\"");
+    if (out->tag[0] == '\0')
+        return refuse_param(c, "keep", "keep=tag requires a tag; add tag=NAME");
+    if (out->name_len > 0)
+        return refuse_param(
+            c, "keep",
+            "keep=tag cannot be combined with a file name, which would keep "
+            "the content after the tag has moved; omit name, name_b64 and the "
+            "filename in Upload-Metadata");
+    out->keep = STORE_KEEP_TAG;
+    return true;
 }
 
 bool upload_read_target(struct call *c, const char *hash,
@@ -727,6 +756,13 @@ bool upload_read_target(struct call *c, const char *hash,
     return (hash == NULL || read_hash(c, hash, &out->expected)) &&
            read_new_tag_param(c, out->tag) && read_name(c, out) &&
            read_keep(c, out);
+}
+
+bool upload_read_folder_target(struct call *c, struct upload_target *out)
+{
+    *out = (struct upload_target){0};
+    return read_new_tag_param(c, out->tag) && read_name(c, out) &&
+           read_folder_keep(c, out);
 }
 
 void upload_take_name(struct call *c, struct store_add *add)
@@ -741,7 +777,7 @@ void upload_take_keep(struct call *c, struct store_add *add)
 {
     struct upload_target target = {0};
 
-    if (read_keep(c, &target))
+    if (read_folder_keep(c, &target))
         upload_target_apply(&target, add);
 }
 

@@ -442,7 +442,7 @@ void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
         reply_problem(c, PROBLEM_TOO_BUSY,
                       "the node is already receiving %d tar archives",
                       UPLOADS_MAX);
-    else if (upload_is_welcome(c) && upload_read_target(c, NULL, &u->target) &&
+    else if (upload_is_welcome(c) && upload_read_folder_target(c, &u->target) &&
              read_flag(c, "times", &u->config.keeps_times) &&
              allow_reuse(c, u, base) && allow_delta(c, u, blocks))
         start_reader(c, u);

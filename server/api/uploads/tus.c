@@ -468,7 +468,7 @@ static bool use_query(struct call *c, const char *query,
         return false;
     if (!is_for_images(c))
         return true;
-    target->is_cached = true;
+    target->keep = STORE_KEEP_CACHE;
     return image_check_name(c, "?image", c->args[0] ? c->args[0] : "") &&
            image_check_name(c, "?version", c->args[1] ? c->args[1] : "") &&
            call_check_name(c, SCOPE_IMAGES_WRITE, c->args[0]) &&
