@@ -97,7 +97,7 @@ static enum err check_certificate(const struct config *c, const char *dir,
     /* Without http.tls_cert, http_tls_open() would create a certificate. */
     if (!is_used || c->http_insecure || *c->http_tls_cert == '\0')
         return ERR_OK;
-    e = http_tls_open(c, dir, &tls, em);
+    e = http_tls_open(c, dir, &(struct tls_listeners){0}, &tls, em);
     if (e != ERR_OK)
         err_wrap(em, "http.tls_cert");
     http_tls_free(tls);

@@ -1,5 +1,6 @@
 #include "crypto/cert.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -7,9 +8,64 @@
 #include "base/rng.h"
 
 #define YEARS 20
+#define LABEL_MAX 63
+#define LABEL_CHARS                                                            \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+
+static bool is_dns_name(const char *name)
+{
+    for (;;) {
+        size_t len = strspn(name, LABEL_CHARS);
+
+        if (len == 0 || len > LABEL_MAX)
+            return false;
+        if (name[len] != '.')
+            return name[len] == '\0';
+        name += len + 1;
+    }
+}
+
+/* Linux accepts any bytes as a host name, but GnuTLS and clients refuse a certificate with some
+ * of them. */
+static int add_dns_name(gnutls_x509_crt_t crt, const char *name)
+{
+    return is_dns_name(name) ? gnutls_x509_crt_set_subject_alt_name(
+                                   crt, GNUTLS_SAN_DNSNAME, name,
+                                   (unsigned)strlen(name), GNUTLS_FSAN_APPEND)
+                             : 0;
+}
+
+static int add_address(gnutls_x509_crt_t crt, const struct addr *a)
+{
+    bool is_v6 = addr_is_v6(a);
+
+    return gnutls_x509_crt_set_subject_alt_name(
+        crt, GNUTLS_SAN_IPADDRESS,
+        is_v6 ? (const void *)&a->in6.sin6_addr : &a->in.sin_addr,
+        is_v6 ? sizeof a->in6.sin6_addr : sizeof a->in.sin_addr,
+        GNUTLS_FSAN_APPEND);
+}
+
+static int add_names(gnutls_x509_crt_t crt, const struct cert_names *names)
+{
+    size_t label_len = strcspn(names->host, ".");
+    char local[LABEL_MAX + sizeof ".local"] = "";
+    int rc = add_dns_name(crt, "firn");
+
+    if (label_len <= LABEL_MAX)
+        snprintf(local, sizeof local, "%.*s.local", (int)label_len,
+                 names->host);
+    if (rc == 0)
+        rc = add_dns_name(crt, names->host);
+    if (rc == 0 && strcmp(local, names->host) != 0)
+        rc = add_dns_name(crt, local);
+    for (size_t i = 0; i < names->addrs_len && rc == 0; i++)
+        rc = add_address(crt, &names->addrs[i]);
+    return rc;
+}
 
 static int fill_cert(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
-                     const char *host)
+                     const struct cert_names *names)
 {
     uint8_t serial[16];
     time_t now = time(NULL);
@@ -28,20 +84,16 @@ static int fill_cert(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
     if (rc == 0)
         rc = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
                                            "firn", 4);
-    if (rc == 0 && host != NULL)
-        rc = gnutls_x509_crt_set_subject_alt_name(crt, GNUTLS_SAN_DNSNAME,
-                                                  "firn", 4, GNUTLS_FSAN_SET);
-    if (rc == 0 && host != NULL)
-        rc = gnutls_x509_crt_set_subject_alt_name(crt, GNUTLS_SAN_DNSNAME, host,
-                                                  (unsigned)strlen(host),
-                                                  GNUTLS_FSAN_APPEND);
+    if (rc == 0 && names != NULL)
+        rc = add_names(crt, names);
     if (rc == 0)
         rc = gnutls_x509_crt_set_key(crt, key);
     return rc == 0 ? gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0)
                    : rc;
 }
 
-enum err cert_generate(const char *host, gnutls_x509_crt_t *crt_out,
+enum err cert_generate(const struct cert_names *names,
+                       gnutls_x509_crt_t *crt_out,
                        gnutls_x509_privkey_t *key_out)
 {
     gnutls_x509_privkey_t key = NULL;
@@ -55,7 +107,7 @@ enum err cert_generate(const char *host, gnutls_x509_crt_t *crt_out,
     if (rc == 0)
         rc = gnutls_x509_crt_init(&crt);
     if (rc == 0)
-        rc = fill_cert(crt, key, host);
+        rc = fill_cert(crt, key, names);
     if (rc != 0) {
         gnutls_x509_crt_deinit(crt);
         gnutls_x509_privkey_deinit(key);

@@ -5,15 +5,26 @@
 
 #include <gnutls/x509.h>
 
+#include "base/addr.h"
 #include "base/err.h"
 
 #define CERT_FINGERPRINT_SIZE 44
 
+/* The names under which clients reach a machine. */
+struct cert_names {
+    /* The host name, which also gives LABEL.local for its first label. A name that is not
+     * valid in DNS is omitted. */
+    const char *host;
+    const struct addr *addrs; /* the ports are ignored */
+    size_t addrs_len;
+};
+
 /* Generate a P-256 key and a certificate for the name "firn" that is valid for 20
- * years. Unless `host` is NULL, the certificate lists "firn" and `host` as DNS
+ * years. Unless `names` is NULL, the certificate lists "firn" and `names` as alternative
  * names. The caller frees both results with GnuTLS's deinit functions.
  *   ERR_INTERNAL  GnuTLS failed */
-ERR_RESULT enum err cert_generate(const char *host, gnutls_x509_crt_t *crt_out,
+ERR_RESULT enum err cert_generate(const struct cert_names *names,
+                                  gnutls_x509_crt_t *crt_out,
                                   gnutls_x509_privkey_t *key_out);
 
 /* The SHA-256 of the public key of the first certificate in `pem`, in base64.

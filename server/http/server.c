@@ -166,15 +166,31 @@ bool api_is_guarded(const struct api *api, const struct addr *listen)
     return !addr_is_loopback(listen) && !api->config->http_insecure;
 }
 
-enum err api_tls_pin(struct api *api, const char **out, struct errmsg *em)
+/* `remote` is the address that is about to be opened, or NULL. A token needs the certificate before
+ * any listener does. The certificate then covers the addresses that `firn remote enable` would open. */
+static enum err open_tls(struct api *api, const struct addr *remote,
+                         struct errmsg *em)
 {
+    struct tls_listeners listeners;
     enum err e = ERR_OK;
 
+    listeners.len = api_external(api, listeners.at);
+    if (remote != NULL)
+        listeners.at[listeners.len++] = *remote;
+    else if (listeners.len == 0)
+        listeners.at[listeners.len++] = api_default_remote(api);
     pthread_mutex_lock(&api->lock);
     if (api->tls == NULL)
-        e = http_tls_open(api->config, api->context.node->data_dir, &api->tls,
-                          em);
+        e = http_tls_open(api->config, api->context.node->data_dir, &listeners,
+                          &api->tls, em);
     pthread_mutex_unlock(&api->lock);
+    return e;
+}
+
+enum err api_tls_pin(struct api *api, const char **out, struct errmsg *em)
+{
+    enum err e = open_tls(api, NULL, em);
+
     if (e == ERR_OK)
         *out = http_tls_pin(api->tls);
     return e;
@@ -771,12 +787,12 @@ static void note_remote(struct api *api, struct addr bound,
 }
 
 /* [change_lock] */
-static enum err start_remote_threads(struct api *api, struct errmsg *em)
+static enum err start_remote_threads(struct api *api, const struct addr *at,
+                                     struct errmsg *em)
 {
     struct listener *l = &api->remote.listener;
     struct clients *clients;
-    const char *pin;
-    enum err e = api_tls_pin(api, &pin, em);
+    enum err e = open_tls(api, at, em);
 
     if (e == ERR_OK && l->clients == NULL) {
         e = clients_new(api, &clients);
@@ -802,14 +818,17 @@ static enum err open_remote(struct api *api, const struct addr *at,
                     "unencrypted");
         return ERR_INVALID;
     }
-    e = start_remote_threads(api, em);
-    if (e != ERR_OK)
-        return e;
+    /* The socket comes first, so that a mistyped address does not enter a new certificate. */
     e = listener_open_beside(api, at, &fd, &bound);
     if (e != ERR_OK) {
         addr_format(at, text);
         err_set(em, "%s: %s", text,
                 e == ERR_BUSY ? "the address is in use" : bind_advice(e));
+        return e;
+    }
+    e = start_remote_threads(api, at, em);
+    if (e != ERR_OK) {
+        close(fd);
         return e;
     }
     clients_admit(r->listener.clients, true);

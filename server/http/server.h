@@ -223,11 +223,20 @@ struct http_tls *api_tls(struct api *api);
  * Thread: any. */
 struct http_tls;
 
-/* `config` is borrowed. ERR_INVALID: the files are not a certificate and its key.
+/* The addresses at which TLS is served. A wildcard stands for the machine's current addresses. */
+#define TLS_LISTENERS_MAX (CONFIG_MAX_ADDRS + 1)
+struct tls_listeners {
+    struct addr at[TLS_LISTENERS_MAX];
+    size_t len;
+};
+
+/* `config` is borrowed. A new self-signed certificate covers `listeners`; an existing one is never
+ * replaced. ERR_INVALID: the files are not a certificate and its key.
  * ERR_NOT_FOUND, ERR_ACCESS, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err http_tls_open(const struct config *config,
-                                  const char *data_dir, struct http_tls **out,
-                                  struct errmsg *em);
+                                  const char *data_dir,
+                                  const struct tls_listeners *listeners,
+                                  struct http_tls **out, struct errmsg *em);
 void http_tls_free(struct http_tls *t); /* may be NULL */
 
 /* The SHA-256 hash of the public key in base64url, or "" if the certificate comes from

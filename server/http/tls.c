@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "crypto/cert.h"
 #include "crypto/hash.h"
+#include "server/auth/remote.h"
 #include "server/config/config.h"
 
 #define PEM_MAX (256u * 1024)
@@ -80,16 +81,22 @@ static enum err read_file(const char *path, char **out, struct errmsg *em)
 /* ---- the self-signed certificate ------------------------------------------*/
 
 /* The caller frees the strings in `out`. */
-static enum err create_self_signed(struct tls_identity *out)
+static enum err create_self_signed(const struct tls_listeners *listeners,
+                                   struct tls_identity *out)
 {
+    struct addr addrs[TLS_LISTENERS_MAX * REMOTE_ADDRS_MAX];
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t crt = NULL;
     gnutls_datum_t key_pem = {0}, crt_pem = {0};
     char host[HOST_NAME_MAX + 1] = "localhost";
+    struct cert_names names = {.host = host, .addrs = addrs};
     int rc;
 
     (void)gethostname(host, sizeof host - 1);
-    if (cert_generate(host, &crt, &key) != ERR_OK)
+    for (size_t i = 0; i < listeners->len; i++)
+        names.addrs_len +=
+            remote_expand(&listeners->at[i], addrs + names.addrs_len);
+    if (cert_generate(&names, &crt, &key) != ERR_OK)
         return ERR_INTERNAL;
     rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
     if (rc == 0)
@@ -108,8 +115,9 @@ static enum err create_self_signed(struct tls_identity *out)
 }
 
 /* The key is written first, because a certificate without its key is useless. */
-static enum err open_self_signed(const char *data_dir, struct tls_identity *out,
-                                 struct errmsg *em)
+static enum err open_self_signed(const char *data_dir,
+                                 const struct tls_listeners *listeners,
+                                 struct tls_identity *out, struct errmsg *em)
 {
     char cert[PATH_MAX + 16], key[PATH_MAX + 16];
     enum err e;
@@ -120,7 +128,7 @@ static enum err open_self_signed(const char *data_dir, struct tls_identity *out,
         e = read_file(cert, &out->cert, em);
         return e == ERR_OK ? read_file(key, &out->key, em) : e;
     }
-    e = create_self_signed(out);
+    e = create_self_signed(listeners, out);
     if (e == ERR_OK)
         e = io_save_bytes(key, IO_REPLACE, out->key, strlen(out->key));
     if (e == ERR_OK)
@@ -330,10 +338,11 @@ static enum err format_digest(const gnutls_pcert_st *cert,
 }
 
 static enum err open_identity(struct http_tls *t, const char *data_dir,
+                              const struct tls_listeners *listeners,
                               struct errmsg *em)
 {
     struct tls_identity id = {0};
-    enum err e = open_self_signed(data_dir, &id, em);
+    enum err e = open_self_signed(data_dir, listeners, &id, em);
 
     if (e == ERR_OK)
         e = check_pair(&id, em);
@@ -348,6 +357,7 @@ static enum err open_identity(struct http_tls *t, const char *data_dir,
 }
 
 enum err http_tls_open(const struct config *config, const char *data_dir,
+                       const struct tls_listeners *listeners,
                        struct http_tls **out, struct errmsg *em)
 {
     struct http_tls *t = calloc(1, sizeof *t);
@@ -360,7 +370,7 @@ enum err http_tls_open(const struct config *config, const char *data_dir,
     if (*config->http_tls_cert != '\0')
         e = read_files(t, em);
     else
-        e = open_identity(t, data_dir, em);
+        e = open_identity(t, data_dir, listeners, em);
     if (e != ERR_OK) {
         http_tls_free(t);
         return e;

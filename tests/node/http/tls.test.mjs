@@ -1,19 +1,21 @@
-// Certificates from files, and Prometheus, which scrapes by TLS.
+// The self-signed certificate, certificates from files, and Prometheus, which scrapes by TLS.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { connect } from 'node:net';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 
 import { firn } from '../lib/cli.mjs';
-import { formCluster, startNode } from '../lib/cluster.mjs';
+import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
+import { HOST, LISTEN, noHost as skip, openNode, PASSWORD, setPassword } from '../lib/login.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
@@ -48,6 +50,48 @@ function nameSeen(agent = new Agent()) {
     r.once('error', reject).end();
   });
 }
+
+const readPage = (name) => readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
+const certificateOf = (node) => readFileSync(join(node.dir, 'http.crt'), 'utf8');
+const addressesIn = (node) => new X509Certificate(certificateOf(node)).subjectAltName.match(/(?<=IP Address:)[^,]+/g);
+/** The options with which `firn` runs as under sudo, and with which the user types a password. */
+const asOwner = (node) => ({ env: { FIRN_DATA_DIR: node.dir }, input: `${PASSWORD}\n` });
+
+test('curl verifies a new certificate at each name of the node, and an existing one stays',
+  { skip: skip || lacking('curl') }, async (t) => {
+  const node = await startNode(t, { args: ['--http.listen=127.0.0.1:8420'] });
+  const run = (command) => execFileSync('sh', ['-c', command],
+    { cwd: node.dir, env: { PATH: process.env.PATH }, encoding: 'utf8', stdio: 'pipe' }).trim();
+  const [byAddress, byName] = readPage('access.md').match(/curl -f --cacert .*/g);
+  await node.newToken('first', 'viewer'); // creates the certificate before any listener needs it
+  assert.ok((await node.output(['remote', 'enable'], asOwner(node))).includes(`https://${HOST}:8420`));
+  assert.equal(run(byAddress), 'ok');
+  for (const name of ['firn', hostname(), `${hostname().split('.')[0]}.local`])
+    assert.equal(run(byName.replaceAll('firn:', `${name}:`)), 'ok');
+
+  const [certificate, moved] = [certificateOf(node), '192.0.2.8'];
+  execFileSync('ip', ['address', 'add', `${moved}/32`, 'dev', 'lo']);
+  t.after(() => execFileSync('ip', ['address', 'delete', `${moved}/32`, 'dev', 'lo']));
+  await node.stopAndRestart();
+  assert.equal(certificateOf(node), certificate);
+  assert.throws(() => run(byAddress.replace(HOST, moved)), { status: 60 });
+  assert.equal(run(byName.replace(HOST, moved)), 'ok');
+});
+
+test('a new certificate reveals only the addresses of its listeners', { skip }, async (t) => {
+  const other = '192.0.2.9';
+  execFileSync('ip', ['address', 'add', `${other}/32`, 'dev', 'lo']);
+  t.after(() => execFileSync('ip', ['address', 'delete', `${other}/32`, 'dev', 'lo']));
+  const configured = await openNode(t);
+  assert.deepEqual(addressesIn(configured), [HOST]);
+
+  const node = await startNode(t);
+  await setPassword(node);
+  const enable = async (ip) => (await node.cli(['remote', 'enable', '--listen', `${ip}:8420`], asOwner(node))).code;
+  assert.notEqual(await enable('192.0.2.99'), 0, 'the machine lacks this address');
+  assert.equal(await enable(other), 0);
+  assert.deepEqual(addressesIn(node), [other]);
+});
 
 test('the HTTP threads sleep while a client delays its handshake', { skip: skip || lacking('ps') }, async (t) => {
   const { node } = await open(t, 'viewer', ['--http.idle_timeout=1h']);
@@ -141,19 +185,32 @@ test('an existing token works with a new certificate only if the certificate ver
   assert.match((await add({ SSL_CERT_FILE: `${foreign}.crt` })).err, /does not verify/);
 });
 
-/** The Prometheus configurations from the manual. */
-function documented() {
-  const page = readFileSync(new URL('../../../docs/monitoring.md', import.meta.url), 'utf8');
-  return page.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/gm).map((it) => it.replace(/^ {4}/gm, ''));
+/** The commands and the Prometheus configuration in a section of the manual. */
+function recipe(heading) {
+  const section = readPage('monitoring.md').split(`### ${heading}\n`)[1].split('\n#')[0];
+  return {
+    commands: section.match(/(?<=^ {4}\$ sudo firn ).*/gm).map((line) => line.split(' ')),
+    configuration: section.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/m)[0].replace(/^ {4}/gm, ''),
+  };
+}
+
+/** Runs the commands of a recipe. Returns the address and the token that they print. */
+async function follow(node, commands) {
+  let printed = '';
+  for (const args of commands) printed += (await node.succeed(args, asOwner(node))).out;
+  return { node, address: /https:\/\/(\S+)/.exec(printed)[1], token: /firn_\S+/.exec(printed)[0] };
 }
 
 const noPrometheus = skip || lacking('prometheus');
 
-/** Starts Prometheus for a node. Returns a function that gives the first value of a query. */
-function startPrometheus(t, node, token, configuration) {
+/** Starts Prometheus with the files NAME.crt and NAME.token for each `{ node, token }` of `logins`.
+ * Returns a function that gives the first value of a query. */
+function startPrometheus(t, logins, configuration) {
   const dir = tempDir(t);
-  copyFileSync(join(node.dir, 'http.crt'), join(dir, 'firn.crt'));
-  writeFileSync(join(dir, 'firn.token'), token);
+  for (const [name, { node, token }] of Object.entries(logins)) {
+    writeFileSync(join(dir, `${name}.crt`), certificateOf(node));
+    writeFileSync(join(dir, `${name}.token`), `${token}\n`);
+  }
   const settings = configuration.replaceAll('/etc/prometheus/', `${dir}/`);
   writeFileSync(join(dir, 'prometheus.yml'), `global: {scrape_interval: 1s}\n${settings}`);
   const child = guard(spawn('prometheus', [`--config.file=${dir}/prometheus.yml`,
@@ -168,20 +225,39 @@ function startPrometheus(t, node, token, configuration) {
   };
 }
 
-test('Prometheus scrapes by TLS, with a token that can do nothing else', {
+test('Prometheus scrapes nodes without a cluster, with tokens that can do nothing else', {
   skip: noPrometheus,
 }, async (t) => {
-  const { node, token } = await open(t, 'metrics:read');
-  const value = startPrometheus(t, node, token, documented()[0]);
-  await until('Prometheus has scraped the node', async () => await value('up{job="firn"}') === '1');
-  assert.equal(await value('firn_build_info'), '1');
+  const { commands, configuration } = recipe('Nodes without a cluster');
+  const [atlas, birch] = await Promise.all((await startNodes(t, ['atlas', 'birch'])).map((node) => follow(node, commands)));
+  const value = startPrometheus(t, { atlas, birch },
+    configuration.replace('192.0.2.7:8420', atlas.address).replace('192.0.2.8:8420', birch.address));
+  for (const name of ['atlas', 'birch']) {
+    await until(`Prometheus has scraped ${name}`, async () => await value(`up{job="firn", instance="${name}"}`) === '1');
+    assert.equal(await value(`firn_build_info{job="firn", instance="${name}"}`), '1');
+  }
   assert.ok(await value('firn_http_certificate_expires_timestamp_seconds') > Date.now() / 1000);
 
   const refused = await new Promise((resolve, reject) => {
-    request({ host: HOST, port: 8420, path: '/api/v1/node', rejectUnauthorized: false,
-      headers: { authorization: `Bearer ${token}` } }, resolve).once('error', reject).end();
+    request(`https://${atlas.address}/api/v1/node`, { rejectUnauthorized: false,
+      headers: { authorization: `Bearer ${atlas.token}` } }, resolve).once('error', reject).end();
   });
   assert.equal(refused.resume().statusCode, 403);
+});
+
+test('the recipe for a whole cluster leaves no member open', { skip: noPrometheus }, async (t) => {
+  const { commands, configuration } = recipe('A whole cluster');
+  const nodes = await startNodes(t, ['atlas', 'birch', 'hazel']);
+  await formCluster(nodes.slice(0, 2));
+  await admit(nodes[0], nodes[2], '--consumer');
+  await untilLinked(...nodes);
+  const login = await follow(nodes[0], commands);
+  for (const node of nodes)
+    await until('the node requires a login', async () => (await node.call('GET', '/api/v1/node')).status === 401);
+
+  const value = startPrometheus(t, { firn: login }, configuration.replace('192.0.2.7:8420', login.address));
+  await until('all nodes are scraped, and none reports an open member', async () =>
+    await value('sum(up{job="firn"})') === '3' && await value('count(firn_findings{code="member_open"} > 0) or vector(0)') === '0');
 });
 
 test('Prometheus discovers and scrapes all members through one node', {
@@ -200,7 +276,7 @@ test('Prometheus discovers and scrapes all members through one node', {
   const atlas = await startNode(t,
     { dir, args: [LISTEN, '--node.name=atlas', '--node.labels=rack=a'] });
 
-  const value = startPrometheus(t, atlas, token, documented()[1]);
+  const value = startPrometheus(t, { firn: { node: atlas, token } }, recipe('A whole cluster').configuration);
   for (const [name, up] of [['atlas', '1'], ['birch', '1'], ['cedar', '0']]) {
     await until(`up is ${up} for ${name}`, async () =>
       await value(`up{job="firn", instance="${name}"}`) === up);
