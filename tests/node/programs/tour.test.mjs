@@ -104,7 +104,18 @@ describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
 
   test('of docs/rest.md works, and the hint for a name on a peer leads to it', async (t) => {
     const shell = await Shell.start(t);
-    await shell.follow(ONE_MACHINE);
+    const commands = commandsOfPage(ONE_MACHINE);
+    const find = commands.findIndex(({ text }) => text.includes('/resolve'));
+    for (const { text, shown } of commands.slice(0, find + 1)) await shell.expect(text, shown);
+
+    // The second node finds the current version of a name, and not a deleted one.
+    const lookUp = commands[find].text.replace('report.bin', 'todo.txt');
+    await shell.expect(`! (${lookUp})`);
+    for (const text of ['three', 'four']) {
+      await shell.expect(`echo ${text} | curl -fsS -T - "$A/blobs?tag=todo.txt&keep=tag"`);
+      await shell.expect(`(${lookUp} && curl -fsS "$B/blobs/$HASH?fetch=peers")`, [text]);
+    }
+    for (const { text, shown } of commands.slice(find + 1)) await shell.expect(text, shown);
 
     const hint = (query) => shell.expect(`curl -sS "$A/tags/absent/content${query}" | jq -er .hint`);
     assert.match(await hint('?fetch=peers'), /resolve\?what=NAME&peers=true/);
@@ -113,27 +124,31 @@ describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
     assert.doesNotMatch(await hint('?fetch=peers'), /Without a cluster/);
   });
 
-  test('of docs/rest.md continues on a second machine, which discovers no peer', { skip: netnsMissing() }, async (t) => {
-    const hosts = await Netns.pair(t);
-    const [first, second] = await Promise.all(hosts.map((ns) =>
-      Shell.start(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' })));
-    const local = 'http://127.0.0.1:8420/api/v1';
-    const { hash } = JSON.parse(await first.expect(`PATH=$PWD/build/run:$PATH; echo figures | curl -fsS -T - ${local}/blobs?tag=report.bin`));
+  for (const isRemote of [false, true]) {
+    test(`of docs/rest.md continues on a second machine, which discovers no peer, ${isRemote ? 'with' : 'without'} remote access`, { skip: netnsMissing() }, async (t) => {
+      const hosts = await Netns.pair(t);
+      const [first, second] = await Promise.all(hosts.map((ns) =>
+        Shell.start(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' })));
+      const local = 'http://127.0.0.1:8420/api/v1';
+      const { hash } = JSON.parse(await first.expect(`PATH=$PWD/build/run:$PATH; echo figures | curl -fsS -T - "${local}/blobs?tag=report.bin&keep=tag"`));
 
-    // The ticket of the tour's command must work on another host, although curl requests it on loopback.
-    const [{ text: connect }] = commandsOfPage(ONE_MACHINE).filter(({ text }) => text.includes('{ticket}'));
-    const { ticket } = JSON.parse(await second.expect(`B=${local}; ${connect.split(' | ')[0]}`));
-    await first.expect(`curl -fsS --json '${JSON.stringify({ ticket })}' ${local}/peers | jq -r .state`, ['connected']);
+      // The ticket of the tour's command must work on another host, although curl requests it on loopback.
+      const [{ text: connect }] = commandsOfPage(ONE_MACHINE).filter(({ text }) => text.includes('{ticket}'));
+      const { ticket } = JSON.parse(await second.expect(`B=${local}; ${connect.split(' | ')[0]}`));
+      await first.expect(`curl -fsS --json '${JSON.stringify({ ticket })}' ${local}/peers | jq -r .state`, ['connected']);
 
-    // The reader types a password, and copies each value that the page abbreviates.
-    const [enable, newToken, ...others] = commandsOfPage(SECOND_MACHINE);
-    const printed = await first.expect(`echo 'correct horse' | ${enable.text}`, enable.shown) + await first.expect(newToken.text, newToken.shown);
-    const copy = (_, start) => new RegExp(`${start}\\S+`).exec(printed)[0];
-    for (const { text, shown } of others)
-      await second.expect(text.replace('192.0.2.7', hosts[0].address).replace(/(sha256\/\/|firn_)…/g, copy), shown);
+      // The reader types a password, and copies each value that the page abbreviates.
+      const [enable, newToken, ...others] = commandsOfPage(SECOND_MACHINE);
+      const printed = await first.expect(`echo 'correct horse' | ${enable.text}`, enable.shown) + await first.expect(newToken.text, newToken.shown);
+      const copy = (_, start) => new RegExp(`${start}\\S+`).exec(printed)[0];
+      await second.expect('PATH=$PWD/build/run:$PATH');
+      if (isRemote) await second.expect(`echo 'another horse' | ${enable.text}`, enable.shown);
+      for (const { text, shown } of others)
+        await second.expect(text.replace('192.0.2.7', hosts[0].address).replace(/(sha256\/\/|firn_)…/g, copy), shown);
 
-    await second.expect(`cat report.bin; curl -fsS ${local}/tags/report.bin/content -L`, ['figures', 'figures']);
-    assert.match(await second.expect(`! remote $A/blobs/${hash}`), /error: 404/);
-    await second.expect(`(PIN=sha256//${'A'.repeat(43)}=; remote $A/node; test $? = 90)`);
-  });
+      await second.expect(`cat report.bin; own ${local}/tags/report.bin/content -L`, ['figures', 'figures']);
+      assert.match(await second.expect(`! remote $A/blobs/${hash}`), /error: 404/);
+      await second.expect(`(PIN=sha256//${'A'.repeat(43)}=; remote $A/node; test $? = 90)`);
+    });
+  }
 });
