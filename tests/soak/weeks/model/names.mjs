@@ -29,6 +29,7 @@ export class Names {
     'rm --name': [1.5, (draw) => this.#removeName(draw)],
     untag: [0.5, (draw) => this.#untag(draw)],
     'prune --untagged': [0.5, (draw) => this.#pruneUntagged(draw)],
+    'upload with keep=tag': [2, (draw) => this.#uploadTwice(draw)],
   };
   /** Oldest first. Each is a Content with `owner`, `begin` and `end` (of its command), `isDeleted`,
    * and `mayPostdateBackup`, if its owner has been restored since. A FILE from `add` also has
@@ -71,10 +72,38 @@ export class Names {
     Object.assign(version, { owner, begin: performance.now(), aliases: name === FILE && command === 'add' ? [] : undefined });
     const done = await cluster.run(owner, [name === TAG ? 'add' : command, path, '--json',
       ...name === TAG ? ['--tag', TAG] : isDelivered ? ['--to', receiver.name] : []]);
-    // A tag names one version on each node.
-    for (const old of this.#versions) if (name === TAG && old.name === TAG && old.owner === owner) old.isDeleted = true;
+    if (name === TAG) this.#endTag(owner);
     this.#versions.push(Object.assign(version, { end: performance.now(), isDeleted: !done.isOk,
       hash: done.out.match(/"hash":"(\w+)"/)?.[1] }));
+    return true;
+  }
+
+  /** A tag names one version on each node. */
+  #endTag(owner) {
+    for (const old of this.#versions) if (old.name === TAG && old.owner === owner) old.isDeleted = true;
+  }
+
+  /** Replace the tag with keep=tag, and return whether the node has accepted the upload. */
+  async #upload(draw, owner) {
+    const { cluster } = this;
+    const version = new Content(TAG, draw.bytes(FILE_SIZE), (copy) => copy.node === owner);
+    const begin = performance.now();
+    const { status, body } = await owner.call('PUT', `/api/v1/blobs?tag=${TAG}&keep=tag`, { body: version.data });
+    const summary = `${owner.name}: PUT /blobs?tag=${TAG}&keep=tag: ${status} ${body.hash ?? body.detail}`;
+    const isOk = status < 300;
+    cluster.note(summary);
+    if (!isOk && cluster.isHealthy && !(owner.quota > 0 && body.code === 'no_space'))
+      cluster.report(new Violation(6, 'an upload fails on a healthy cluster', summary));
+    this.#endTag(owner);
+    this.#versions.push(Object.assign(version, { owner, begin, end: performance.now(), isDeleted: !isOk, hash: body.hash }));
+    return isOk;
+  }
+
+  /** The model forgets the replaced version. No command releases it, so the final prune must delete it. */
+  async #uploadTwice(draw) {
+    const owner = this.cluster.pick(draw, this.cluster.members);
+    if (!owner) return false;
+    if (await this.#upload(draw, owner) && await this.#upload(draw, owner)) this.#versions.splice(-2, 1);
     return true;
   }
 
