@@ -136,6 +136,7 @@ test('other holds on the same content', async (t) => {
     '`firn add`': (bytes) => node.succeed(['add', file(bytes, 'named')]),
     'a folder': (bytes) => node.succeed(['add', file(bytes, 'folder/file')]),
     'a document': (bytes) => node.api('PUT', `/docs/notes/entries/${randomBytes(4).toString('hex')}`, { body: bytes }),
+    'an image': (bytes) => node.api('PUT', `/images/disk/${randomBytes(4).toString('hex')}`, { body: bytes }),
   };
   await node.api('POST', '/docs', { json: { name: 'notes' } });
 
