@@ -303,6 +303,8 @@ static enum err open_sockets(struct quic *q, const struct quic_config *cfg,
             e = i + 1 == cfg->listen_len && q->sockets_len == 0 ? e : ERR_OK;
         }
     }
+    if (e == ERR_OK && q->sockets_len > 0)
+        udp_check_buffers(q->sockets[0]);
     return e;
 }
 

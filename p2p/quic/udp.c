@@ -502,27 +502,38 @@ enum err udp_steer(struct udp *first, const struct udp_rule *rules, size_t len)
                : err_from_errno(errno);
 }
 
+static int clamp_buffer(size_t size)
+{
+    return size > INT_MAX / 2 ? INT_MAX / 2 : (int)size;
+}
+
 /* Ask for a buffer beyond the system's limit first (needs CAP_NET_ADMIN),
  * then within it. */
-static void ask_buffer(int fd, int force, int plain, const char *what,
-                       size_t size, bool warns)
+static void ask_buffer(int fd, int force, int plain, size_t size)
 {
-    int want = size > INT_MAX / 2 ? INT_MAX / 2 : (int)size;
-    int got = 0;
+    if (set_int(fd, SOL_SOCKET, force, clamp_buffer(size)) != ERR_OK)
+        (void)!set_int(fd, SOL_SOCKET, plain, clamp_buffer(size));
+}
+
+static void check_buffer(const struct udp *u, int option, const char *what,
+                         const char *limit)
+{
+    int want = clamp_buffer(u->buffer), got = 0;
     socklen_t len = sizeof(got);
 
-    if (set_int(fd, SOL_SOCKET, force, want) == ERR_OK)
-        return;
-    if (set_int(fd, SOL_SOCKET, plain, want) != ERR_OK ||
-        getsockopt(fd, SOL_SOCKET, plain, &got, &len) != 0)
-        got = 0;
+    (void)getsockopt(u->io.fd, SOL_SOCKET, option, &got, &len);
     /* The kernel reports twice what may be used. */
-    if (warns && got / 2 < want)
+    if (got / 2 < want)
         log_warn(LOG_QUIC,
                  "socket: the %s buffer has only %d of the requested %d bytes; "
                  "raise net.core.%s",
-                 what, got / 2, want,
-                 plain == SO_RCVBUF ? "rmem_max" : "wmem_max");
+                 what, got / 2, want, limit);
+}
+
+void udp_check_buffers(const struct udp *u)
+{
+    check_buffer(u, SO_RCVBUF, "receive", "rmem_max");
+    check_buffer(u, SO_SNDBUF, "send", "wmem_max");
 }
 
 static enum err set_v4_options(int fd)
@@ -593,10 +604,8 @@ static enum err udp_io_open(struct udp_io *io, const struct addr *to,
     /* An old kernel without it gives datagrams one by one. */
     (void)!set_int(io->fd, IPPROTO_UDP, UDP_GRO, 1);
     (void)!set_int(io->fd, SOL_SOCKET, SO_TIMESTAMP, 1);
-    ask_buffer(io->fd, SO_RCVBUFFORCE, SO_RCVBUF, "receive", buffer,
-               port == UDP_EXCLUSIVE_PORT);
-    ask_buffer(io->fd, SO_SNDBUFFORCE, SO_SNDBUF, "send", buffer,
-               port == UDP_EXCLUSIVE_PORT);
+    ask_buffer(io->fd, SO_RCVBUFFORCE, SO_RCVBUF, buffer);
+    ask_buffer(io->fd, SO_SNDBUFFORCE, SO_SNDBUF, buffer);
     e = bind_it(io, to, em);
     if (e != ERR_OK)
         return e;

@@ -50,12 +50,16 @@ struct udp_events {
 uint64_t udp_held_ms(const struct udp *u);
 
 /* Bind a socket and start receiving. `buffer` is the size asked for both
- * socket buffers; what the kernel grants less is logged.
+ * socket buffers; the kernel may grant less.
  *   ERR_BUSY, ERR_ACCESS, ERR_INVALID (no such local address), ERR_LIMIT,
  *   ERR_NOMEM, ERR_IO */
 ERR_RESULT enum err udp_open(struct loop *l, const struct addr *bind_to,
                              size_t buffer, const struct udp_events *ev,
                              struct udp **out, struct errmsg *em);
+
+/* Log a warning for each buffer that is smaller than requested. The kernel has the same limits
+ * for all sockets, so one call suffices. */
+void udp_check_buffers(const struct udp *u);
 
 /* Open another socket with the address and buffer sizes of `first`, on the thread of `first`. A shared
  * port remains unavailable to udp_open(), in any process. Errors as for udp_open(). */
