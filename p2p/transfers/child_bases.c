@@ -18,8 +18,6 @@
 #include "transfers/blob_fetch.h"
 #include "transfers/transfer_int.h"
 
-#define SINGLE_CHILDREN 2 /* the list of paths, and one file */
-
 enum opened { NEW_PATHS, OLD_SEQUENCE, OLD_PATHS, OPENED_LEN };
 
 struct child_bases {

@@ -10,6 +10,7 @@
  *
  * The bases are chosen before step 1 (child_bases.h). If the node has an older
  * collection, child 0 is therefore fetched first, because it lists the paths. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,9 +52,13 @@ struct children {
     struct ranges groups; /* of the sequence */
     struct defer wake;
     uint64_t next;   /* child to look at next */
-    struct map seen; /* hashes looked at */
+    struct map seen; /* hash -> its element of `awaited` */
     struct ranges missing;
     struct blob **partial; /* of `len`; mostly NULL */
+    /* Of `len`. At the first child with a hash, the number of children with that hash;
+     * 0 once the store has the blob. */
+    uint32_t *awaited;
+    uint64_t held_len; /* complete children */
     uint64_t held_bytes;
     size_t busy; /* slots */
     bool is_over;
@@ -71,6 +76,7 @@ static void free_children(struct children *c)
     for (uint64_t i = 0; c->partial != NULL && i < c->len; i++)
         blob_unref(c->partial[i]);
     free(c->partial);
+    free(c->awaited);
     map_clear(&c->seen);
     ranges_clear(&c->missing);
     ranges_clear(&c->groups);
@@ -123,6 +129,19 @@ uint64_t children_held_bytes(const struct children *c)
     return c->held_bytes;
 }
 
+uint64_t children_held_len(const struct children *c)
+{
+    return c->held_len;
+}
+
+/* The store has child `i`, which is the first with its hash. A repeated call has no effect. */
+static void count_held(struct children *c, uint64_t i)
+{
+    c->held_len += c->awaited[i];
+    c->awaited[i] = 0;
+    assert(c->held_len <= c->len);
+}
+
 static void fail(struct children *c, enum err e)
 {
     if (c->failed == ERR_OK)
@@ -136,6 +155,7 @@ static void note_child(struct children *c, uint64_t i, enum err e,
     if (e == ERR_OK) {
         c->held_bytes += blob_held_bytes(b);
         if (blob_is_complete(b)) {
+            count_held(c, i);
             blob_unref(b);
             return;
         }
@@ -232,18 +252,21 @@ static void judge_row(struct children *c, uint64_t i, const struct hash *h)
 {
     const struct store_presence *row = &c->rows[i % GROUP_HASHES];
 
-    if (row->is_complete && row->size <= STORE_BATCH_BLOB_MAX)
+    if (row->is_complete && row->size <= STORE_BATCH_BLOB_MAX) {
         c->held_bytes += row->size;
-    else if (row->size == 0)
+        count_held(c, i);
+    } else if (row->size == 0) {
         note_child(c, i, ERR_NOT_FOUND, NULL);
-    else
+    } else {
         look_up(c, i, h);
+    }
 }
 
 /* Look at the next child, unless its hash was seen before. */
 static enum err look_up_next(struct children *c)
 {
     struct hash h;
+    uint32_t *awaited;
     enum err e = check_ahead_ready(&c->check, c->next * HASH_SIZE / TREE_GROUP);
 
     if (e != ERR_OK)
@@ -253,14 +276,20 @@ static enum err look_up_next(struct children *c)
         return ERR_AGAIN;
     }
     children_hash(c, c->next, &h);
-    if (map_get(&c->seen, &h) == NULL) {
-        e = map_set(&c->seen, &h, c);
+    awaited = map_get(&c->seen, &h);
+    if (awaited == NULL) {
+        e = map_set(&c->seen, &h, &c->awaited[c->next]);
         if (e != ERR_OK)
             return e;
+        c->awaited[c->next] = 1;
         if (trusts_rows(c))
             judge_row(c, c->next, &h);
         else
             look_up(c, c->next, &h);
+    } else if (*awaited > 0) {
+        ++*awaited;
+    } else {
+        c->held_len++;
     }
     c->next++;
     return ERR_OK;
@@ -304,7 +333,8 @@ static enum err children_prepare(struct children *c, uint64_t size)
     if (c->len == 0)
         return ERR_OK;
     c->partial = calloc(c->len, sizeof(struct blob *));
-    if (c->partial == NULL)
+    c->awaited = calloc(c->len, sizeof *c->awaited);
+    if (c->partial == NULL || c->awaited == NULL)
         return ERR_NOMEM;
     e = ranges_add(&c->groups, 0, tree_groups(size));
     if (e == ERR_OK)
@@ -378,11 +408,12 @@ static void finish_fetch(struct seq_fetch *sf, enum err e,
     sf->cfg.done(e, em, sf->cfg.arg);
 }
 
-/* Without memory, other nodes do not learn of the child. */
 static void note_stored(uint64_t child, void *arg)
 {
     struct seq_fetch *sf = arg;
 
+    count_held(sf->cfg.children, child);
+    /* Without memory, other nodes do not learn of the child. */
     (void)!ranges_add(&sf->held, child, child + 1);
     if (sf->fetch != NULL && scheduler_is_in_swarm(&sf->fetch->scheduler))
         loop_defer(fetch_loop(sf->fetch), &sf->fetch->report);

@@ -281,6 +281,8 @@ static void on_children(enum err e, void *arg)
     }
     t->held_before += children_held_bytes(t->children);
     t->has_children = false;
+    t->child_counts.is_known = true;
+    (void)children_hashes(t->children, &t->child_counts.all);
     if (t->keep != TRANSFER_KEEP_BLOBS)
         list_children(t);
     else

@@ -156,6 +156,14 @@ struct transfer_source {
     char error[256];     /* the same as a text; "" when nothing is wrong */
 };
 
+/* The progress of a hash sequence, whose size is unknown until the end. Each entry of the
+ * sequence counts, even if it repeats a hash. The counts are not saved across a restart. */
+struct transfer_children {
+    bool is_known; /* the sequence is local, and its children were looked up */
+    uint64_t all;
+    uint64_t done; /* complete in the store; never decreases */
+};
+
 /* A transfer as it is shown. */
 struct transfer_info {
     uint64_t id; /* from 1; unique, also over restarts */
@@ -171,13 +179,15 @@ struct transfer_info {
     uint64_t bytes_wire;    /* of all responses, as they were received */
     uint64_t saved_zeros;   /* of bytes_fetched, zeros that were not sent */
     uint64_t saved_compression; /* of bytes_fetched, removed by compression */
+    struct transfer_children children;
     bool has_base;
     struct hash base;
     /* Fetched bytes per second minus the savings, mean of the last second. */
     uint64_t rate_bps;
-    uint64_t space_needed;  /* see blob_space_minimum(); UINT64_MAX: unknown */
-    uint64_t expected_size; /* of the request; 0 after a restart */
-    uint64_t remaining_s;   /* an estimate; UINT64_MAX: unknown */
+    uint64_t space_needed; /* see blob_space_minimum(); UINT64_MAX: unknown */
+    /* Of the request, or else of an unfinished collection's only file; 0: unknown. Not saved. */
+    uint64_t expected_size;
+    uint64_t remaining_s; /* an estimate; UINT64_MAX: unknown */
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
     const char *tag;               /* NULL: none; borrowed for the call */
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */

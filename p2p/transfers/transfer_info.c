@@ -1,6 +1,7 @@
 /* What is shown of a transfer: names of its states, progress and rates. */
 #include <string.h>
 
+#include "base/minmax.h"
 #include "blobs/blobs_limits.h"
 #include "store/blob.h"
 #include "store/cache_stats.h"
@@ -130,6 +131,12 @@ static uint64_t space_needed(const struct transfer *t)
     return bytes;
 }
 
+static uint64_t expected_size(const struct transfer *t)
+{
+    return t->expected_size > 0 || t->size_known ? t->expected_size
+                                                 : t->only_file_bytes;
+}
+
 static uint64_t remaining_s(const struct transfer *t)
 {
     if (!t->size_known || rate(t) == 0 || t->data_rate < 1)
@@ -155,10 +162,11 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .bytes_wire = tally->wire,
         .saved_zeros = tally->zeros,
         .saved_compression = tally->compression,
+        .children = t->child_counts,
         .has_base = t->has_base,
         .base = t->base,
         .rate_bps = rate(worker_of(t)),
-        .expected_size = t->expected_size,
+        .expected_size = expected_size(t),
         .space_needed = space_needed(t),
         .remaining_s = remaining_s(worker_of(t)),
         .created_ms = t->created_ms,
@@ -203,7 +211,37 @@ static uint64_t held_by_owner(struct transfer *t)
             t->size = blob_size(b, &is_proven);
     }
     blob_unref(b);
-    return held;
+    return t->is_sequence && owner->is_sequence ? owner->shown : held;
+}
+
+/* `firn send` wraps even a single file in a collection, whose count of children stands still. */
+static void measure_only_file(struct transfer *t, const struct children *c)
+{
+    struct hash h;
+    struct blob *b;
+    bool is_proven = false;
+
+    children_hash(c, SINGLE_CHILDREN - 1, &h);
+    b = store_inspect(t->transfers->cfg.store, &h);
+    if (b != NULL && blob_size(b, &is_proven) > 0 && is_proven)
+        t->only_file_bytes = blob_space_needed(b);
+    blob_unref(b);
+}
+
+/* A new attempt counts from zero again, so the highest count is kept. */
+static void refresh_children(struct transfer *t)
+{
+    const struct transfer *worker = worker_of(t);
+    struct transfer_children *counts = &t->child_counts;
+
+    if (!t->is_sequence || !worker->child_counts.is_known ||
+        worker->children == NULL)
+        return;
+    counts->is_known = true;
+    counts->all = worker->child_counts.all;
+    counts->done = max_u64(counts->done, children_held_len(worker->children));
+    if (counts->all == SINGLE_CHILDREN)
+        measure_only_file(t, worker->children);
 }
 
 void transfer_refresh(struct transfer *t)
@@ -236,6 +274,7 @@ void transfer_refresh(struct transfer *t)
     } else if (list_is_linked(&t->follow_node)) {
         now = held_by_owner(t);
     }
+    refresh_children(t);
     if (now > t->shown)
         t->shown = now;
     if (t->size < t->shown)

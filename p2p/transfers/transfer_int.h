@@ -183,6 +183,9 @@ struct transfer {
     uint64_t shown;         /* largest bytes_done so far */
     uint64_t size;
     bool size_known;
+    struct transfer_children child_counts;
+    uint64_t
+        only_file_bytes; /* of a collection with one file, without holes; 0: unknown */
     uint64_t
         samples[TRANSFER_RATE_SAMPLES]; /* fetched bytes minus the savings */
     size_t samples_len;
@@ -234,7 +237,7 @@ void transfer_end_naming(struct transfer *t, bool is_here);
 /* Take a sample for the rate. */
 void transfer_sample(struct transfer *t);
 
-/* Bring bytes and size up to date. */
+/* Bring bytes, size and the counts of children up to date. */
 void transfer_refresh(struct transfer *t);
 
 /* Everything that is shown of a transfer. */
@@ -334,6 +337,8 @@ uint64_t seq_fetch_copied(const struct seq_fetch *sf);
 /* Before or after the end. May be NULL. */
 void seq_fetch_free(struct seq_fetch *sf);
 
+#define SINGLE_CHILDREN 2 /* the list of paths, and one file */
+
 /* Reads a complete sequence from the store, checked against its tree, and looks
  * each child up once. */
 
@@ -371,6 +376,10 @@ void children_set_partial(struct children *c, uint64_t i, struct blob *b);
 
 /* Content bytes held of all, each hash once. */
 uint64_t children_held_bytes(const struct children *c);
+
+/* The number of complete children, including those that repeat a hash. It grows while
+ * a seq_fetch stores children. */
+uint64_t children_held_len(const struct children *c);
 
 /* ---- the search for sources (search.c) ----------------------------------*/
 

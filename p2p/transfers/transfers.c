@@ -266,14 +266,14 @@ static void on_tick(struct timer *timer, void *arg)
         transfers_yield_to_read(ts);
     LIST_FOREACH (it, tmp, &ts->active) {
         struct transfer *t = LIST_ENTRY(it, struct transfer, active_node);
-        uint64_t before = t->shown;
+        uint64_t before = t->shown, children_before = t->child_counts.done;
 
         if (t->state != TRANSFER_RUNNING)
             continue;
         transfer_update_background(t);
         transfer_sample(t);
         if (transfer_sample_bottleneck(t) || t->shown != before ||
-            t->samples_len == 1 ||
+            t->child_counts.done != children_before || t->samples_len == 1 ||
             (t->import != NULL && t->import->phase >= IMPORT_UNPACKING))
             transfers_notify(t);
         else if (t->watch != NULL)

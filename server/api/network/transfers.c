@@ -473,6 +473,13 @@ static json_t *json_savings(const struct transfer_info *t)
         t->space_needed <= INT64_MAX ? json_u64(t->space_needed) : json_null());
 }
 
+static json_t *json_children(const struct transfer_children *n)
+{
+    return json_pack(
+        "{s:o, s:o}", "children", n->is_known ? json_u64(n->all) : json_null(),
+        "children_done", n->is_known ? json_u64(n->done) : json_null());
+}
+
 static json_t *json_import(const struct transfer_import *i)
 {
     char etag[sizeof i->saved.etag];
@@ -513,6 +520,7 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag)
         json_time(t->ended_ms));
 
     out = json_merge(out, json_savings(t));
+    out = json_merge(out, json_children(&t->children));
     out = json_put(out, "import", json_import(t->import));
     out = json_put(out, "request_id", json_text(t->request_id));
     out = json_put(out, "bottleneck", json_bottleneck(t));
