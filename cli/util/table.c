@@ -1,10 +1,13 @@
 /* Output on a terminal: tables, and text that is safe to print. */
 #include <assert.h>
+#include <locale.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
+#include <wchar.h>
 
 #include "base/text.h"
 #include "cli/util/table.h"
@@ -12,10 +15,26 @@
 /* ---- tables ---- */
 
 enum {
-    CELL_MAX = 1024,              /* more of one text helps nobody */
+    CELL_MAX = 1024,  /* more of one text helps nobody */
+    SHOWN_MAX = 1000, /* bytes of a cell on a terminal, before the mark */
     TABLE_MAX = 64 * 1024 * 1024, /* of all cells */
     GAP = 2,
 };
+
+/* The user's locale may not be installed, as after ssh, so only its name is read. */
+static bool is_utf8_locale(void)
+{
+    static const char *const variables[] = {"LC_ALL", "LC_CTYPE", "LANG"};
+
+    for (size_t i = 0; i < sizeof variables / sizeof *variables; i++) {
+        const char *name = getenv(variables[i]);
+
+        if (name != NULL && *name != '\0')
+            return strcasestr(name, "utf-8") != NULL ||
+                   strcasestr(name, "utf8") != NULL;
+    }
+    return false;
+}
 
 void table_init(struct table *t, const struct table_column *columns, size_t len,
                 bool is_tty, FILE *out)
@@ -26,6 +45,7 @@ void table_init(struct table *t, const struct table_column *columns, size_t len,
     t->columns_len = len;
     t->is_tty = is_tty;
     t->width = is_tty ? term_width() : 0;
+    t->mark = is_utf8_locale() ? "\u2026" : "...";
     t->out = out;
     buf_init(&t->cells, TABLE_MAX);
     for (size_t i = 0; is_tty && i < len; i++)
@@ -35,16 +55,6 @@ void table_init(struct table *t, const struct table_column *columns, size_t len,
 void table_clear(struct table *t)
 {
     buf_clear(&t->cells);
-}
-
-/* Characters, each taken as one column wide. */
-static size_t width_of(const char *text)
-{
-    size_t n = 0;
-
-    for (; *text != '\0'; text++)
-        n += (*text & 0xc0) != 0x80;
-    return n;
 }
 
 static void put_field(struct table *t, const char *text, size_t column)
@@ -58,7 +68,7 @@ void table_cell(struct table *t, const char *text)
     char clean[CELL_MAX];
     size_t len = term_clean(text, clean, sizeof clean);
     size_t column = t->cells_len++ % t->columns_len;
-    size_t width = width_of(clean);
+    size_t width;
 
     if (t->failed != ERR_OK)
         return;
@@ -66,7 +76,12 @@ void table_cell(struct table *t, const char *text)
         put_field(t, clean, column);
         return;
     }
-    t->has_text[column] |= width > 0;
+    if (len > SHOWN_MAX) {
+        len = term_clean(text, clean, SHOWN_MAX + 1);
+        len += (size_t)snprintf(clean + len, sizeof clean - len, "%s", t->mark);
+    }
+    width = term_columns(clean);
+    t->has_text[column] |= len > 0;
     if (width > t->widest[column])
         t->widest[column] = width;
     t->failed = buf_add(&t->cells, clean, len + 1);
@@ -136,17 +151,19 @@ static void hide_spare(struct table *t)
 static void put_last(const struct table *t, const char *text)
 {
     size_t left = left_of(t, t->columns_len - 1);
+    size_t used = left + term_columns(t->mark);
 
     /* A terminal too narrow even for the rest wraps; nothing is lost then. */
-    if (t->width > left)
-        fprintf(t->out, "%.*s\n", (int)term_fit(text, t->width - left), text);
-    else
+    if (t->width <= used || left + term_columns(text) <= t->width)
         fprintf(t->out, "%s\n", text);
+    else
+        fprintf(t->out, "%.*s%s\n", (int)term_fit(text, t->width - used), text,
+                t->mark);
 }
 
 static void put_cell(const struct table *t, const char *text, size_t i)
 {
-    int pad = (int)(t->widest[i] - width_of(text));
+    int pad = (int)(t->widest[i] - term_columns(text));
     bool is_right = t->columns[i].is_right;
 
     if (t->is_hidden[i])
@@ -300,15 +317,59 @@ void term_line(FILE *f, const char *text)
     fputc('\n', f);
 }
 
-size_t term_fit(const char *text, size_t columns)
+/* ---- the width of text ---- */
+
+enum {
+    FIRST_COMBINING = 0x300
+}; /* all earlier characters are one column wide */
+
+/* The program runs in the C locale, in which wcwidth() knows only ASCII. */
+static size_t columns_of(uint32_t c)
+{
+    static locale_t utf8;
+    static bool is_loaded;
+    locale_t previous;
+    int width;
+
+    if (c < FIRST_COMBINING)
+        return 1;
+    if (!is_loaded)
+        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
+    is_loaded = true;
+    if (utf8 == NULL)
+        return 1;
+    previous = uselocale(utf8);
+    width = wcwidth((wchar_t)c);
+    uselocale(previous);
+    return width < 0 ? 1 : (size_t)width;
+}
+
+/* Returns the bytes that fit into *columns, and subtracts their width from it. */
+static size_t take_columns(const char *text, size_t *columns)
 {
     size_t at = 0;
 
-    while (columns > 0 && text[at] != '\0') {
-        at++;
-        while ((text[at] & 0xc0) == 0x80)
-            at++;
-        columns--;
+    while (text[at] != '\0') {
+        uint32_t c;
+        size_t len = next_character(text + at, &c), width = columns_of(c);
+
+        if (width > *columns)
+            break;
+        *columns -= width;
+        at += len > 0 ? len : 1;
     }
     return at;
+}
+
+size_t term_columns(const char *text)
+{
+    size_t left = SIZE_MAX;
+
+    (void)take_columns(text, &left);
+    return SIZE_MAX - left;
+}
+
+size_t term_fit(const char *text, size_t columns)
+{
+    return take_columns(text, &columns);
 }

@@ -23,9 +23,9 @@
  *
  * Cells are cleaned as by term_clean(). Spare columns are left out when they
  * are empty in all rows, and on a terminal that is too narrow. The last column
- * is not padded, and cut at the width of the terminal. With `is_tty` false each
- * row is printed at once and without titles, so that a list of any length takes
- * no memory. */
+ * is not padded, and cut at the width of the terminal. A cell that is cut ends
+ * with an ellipsis. With `is_tty` false each row is printed at once and without
+ * titles, so that a list of any length takes no memory. */
 #define TABLE_MAX_COLUMNS 16
 
 struct table_column {
@@ -43,9 +43,10 @@ struct table {
     size_t width; /* of the terminal; 0: cut nothing */
     size_t
         last_width; /* characters that details leave to the last column; 0: its title's */
-    FILE *out;                        /* of rows that go at once */
-    struct buf cells;                 /* NUL-terminated, row by row */
-    size_t widest[TABLE_MAX_COLUMNS]; /* characters */
+    const char *mark; /* the ellipsis, in the encoding of the user's locale */
+    FILE *out;        /* of rows that go at once */
+    struct buf cells; /* NUL-terminated, row by row */
+    size_t widest[TABLE_MAX_COLUMNS]; /* as term_columns() */
     bool has_text[TABLE_MAX_COLUMNS]; /* in any row */
     bool is_hidden[TABLE_MAX_COLUMNS];
     size_t cells_len;
@@ -92,8 +93,11 @@ void term_put(FILE *f, const char *text);
 /* The same and a line feed. */
 void term_line(FILE *f, const char *text);
 
-/* Bytes of `text` (already clean) that fill at most `columns`, taking each
- * character as one column wide. */
+/* The width of `text` (already clean) on a terminal. An East Asian character takes two columns,
+ * and a combining one none. On a system without the locale C.UTF-8, each takes one. */
+size_t term_columns(const char *text);
+
+/* Bytes of `text` (already clean) that fill at most `columns`. */
 size_t term_fit(const char *text, size_t columns);
 
 /* Encode a character as UTF-8. Returns its length, 0 when it is no

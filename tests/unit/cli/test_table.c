@@ -43,13 +43,93 @@ TEST(table, columns_line_up_by_characters)
 
 TEST(table, the_last_column_ends_where_the_terminal_does)
 {
-    char *text = printed(20);
+    char *text;
 
-    CHECK(strstr(text, "Zürich     7  no ans\n") != NULL);
+    setenv("LC_ALL", "de_DE.UTF-8", 1);
+    text = printed(20);
+    CHECK(strstr(text, "Zürich     7  no an…\n") != NULL);
+    free(text);
+    text = printed(29);
+    CHECK(strstr(text, "Zürich     7  no answer at a…\n") != NULL);
+    free(text);
+    text = printed(30);
+    CHECK(strstr(text, "Zürich     7  no answer at all\n") != NULL);
     free(text);
     /* Too narrow for the rest: then nothing is hidden. */
     text = printed(10);
     CHECK(strstr(text, "no answer at all\n") != NULL);
+    free(text);
+}
+
+TEST(table, the_mark_is_ascii_unless_the_locale_is_utf8)
+{
+    static const struct {
+        const char *all, *ctype, *lang, *end;
+    } cases[] = {
+        {"", "", "", "  no ...\n"},
+        {"", "", "C.utf8", "  no an…\n"},
+        {"", "UTF-8", "C", "  no an…\n"},
+        {"", "de_DE.ISO-8859-1", "C.UTF-8", "  no ...\n"},
+        {"C", "C.UTF-8", "C.UTF-8", "  no ...\n"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *text;
+
+        setenv("LC_ALL", cases[i].all, 1);
+        setenv("LC_CTYPE", cases[i].ctype, 1);
+        setenv("LANG", cases[i].lang, 1);
+        text = printed(20);
+        CHECK(strstr(text, cases[i].end) != NULL);
+        free(text);
+    }
+}
+
+/* What is printed of one row in a UTF-8 locale; `width` is as for printed(). */
+static char *printed_row(size_t width, const char *name, const char *why)
+{
+    struct table t;
+    char *text = NULL;
+    size_t len = 0;
+    FILE *f = open_memstream(&text, &len);
+
+    CHECK(f != NULL);
+    setenv("LC_ALL", "C.UTF-8", 1);
+    table_init(&t, columns, 3, width > 0, f);
+    t.width = width;
+    table_cell(&t, name);
+    table_cell(&t, "7");
+    table_cellf(&t, "%s", why);
+    CHECK_OK(table_print(&t));
+    table_clear(&t);
+    fclose(f);
+    return text;
+}
+
+TEST(table, wide_and_combining_characters_have_their_width)
+{
+    char *text = printed_row(20, "写真集", "日本語の写真");
+
+    CHECK_STR(text, "NAME    SIZE  WHY\n"
+                    "写真集     7  日本…\n");
+    free(text);
+    text = printed_row(16, "e\u0301", "abe\u0301de");
+    CHECK_STR(text, "NAME  SIZE  WHY\n"
+                    "e\u0301        7  abe\u0301…\n");
+    free(text);
+}
+
+TEST(table, a_very_long_cell_has_a_mark_only_on_a_terminal)
+{
+    char longest[2000] = {0}, *text;
+
+    memset(longest, 'x', sizeof longest - 1);
+    text = printed_row(80, longest, longest);
+    CHECK(strstr(text, "x…     7  x") != NULL);
+    CHECK(strstr(text, "x…\n") != NULL);
+    free(text);
+    text = printed_row(0, longest, longest);
+    CHECK(strstr(text, "…") == NULL);
     free(text);
 }
 
