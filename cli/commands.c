@@ -273,33 +273,37 @@ static void print_sections(FILE *f)
     }
 }
 
-/* The commands that a new user needs. NULL separates groups. */
+/* The commands that a new user needs, for a screen of 24 lines. NULL separates groups. */
 static const struct {
     const char *name, *summary;
 } common_commands[] = {
-    {"images", "add, release and boot VM images"},
-    {NULL, NULL},
+    {"add", "store files or folders on the node"},
     {"send", "share files or folders, or send them to a node"},
     {"get", "download a file or folder, or update a mirror"},
     {"ls", "list files and folders"},
-    {NULL, NULL},
+    {"images", "add, release and boot VM images"},
+    {"docs", "read and write documents: keys that nodes replicate"},
     {"publish", "publish a configuration to the hosts that follow it"},
     {"follow", "keep a file or folder equal to a configuration"},
     {NULL, NULL},
-    {"cluster", "create a cluster, and add or remove nodes"},
-    {"nodes", "list the nodes of the cluster"},
-    {"status", "show the state of this node"},
+    {"status", "show the state of the node, and its dashboard's address"},
     {"doctor", "find problems and suggest fixes"},
-    {NULL, NULL},
+    {"peers", "list the other nodes that this node has found"},
+    {"cluster", "create a cluster, and add, list or remove nodes"},
     {"dashboard", "print a login link for the dashboard"},
-    {"remote", "enable or disable access from other machines"},
-    {"login", "log in to a node on another machine"},
     {"demo", "try Firn with a temporary cluster"},
 };
 
 static void print_common(FILE *f)
 {
-    fputs("usage: firn COMMAND [OPTION]... [ARGUMENT]...\n\n", f);
+    fputs("usage: firn COMMAND [OPTION]... [ARGUMENT]...\n"
+          "\n"
+          "Firn distributes files, VM images and configuration without a "
+          "central server.\n"
+          "Each machine runs a node, the daemon firnd, which this client "
+          "controls.\n"
+          "\n",
+          f);
     for (size_t i = 0; i < sizeof common_commands / sizeof *common_commands;
          i++) {
         const char *name = common_commands[i].name;
@@ -309,7 +313,12 @@ static void print_common(FILE *f)
             fprintf(f, "  %-12s%s", name, common_commands[i].summary);
         fputc('\n', f);
     }
-    fputs("\n`firn help COMMAND` explains a command. `firn help --all` lists "
+    fputs("\n"
+          "firn uses the local node, and --url HOST:PORT selects another. For "
+          "a node on\n"
+          "another machine, first run `firn remote enable` there and `firn "
+          "login` here.\n"
+          "`firn help COMMAND` explains a command. `firn help --all` lists "
           "all commands.\n",
           f);
 }

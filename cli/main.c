@@ -167,6 +167,7 @@ static enum err run_command(const struct cmd *cmd, struct line *l,
     const struct opts *o = l->parts[l->len - 1];
     struct cli c = {.json = any_has(l, "json"),
                     .quiet = any_has(l, "quiet"),
+                    .verbose = any_has(l, "verbose"),
                     .node = last_value(l, "node")};
     enum err e;
 
@@ -174,7 +175,7 @@ static enum err run_command(const struct cmd *cmd, struct line *l,
         help_command(stdout, cmd);
         return ERR_OK;
     }
-    problem_set_verbose(any_has(l, "verbose"));
+    problem_set_verbose(c.verbose);
     e = check_args(cmd, o, em);
     if (e != ERR_OK)
         return e;

@@ -541,7 +541,10 @@ static void put_row(struct table *t, const json_t *v, const json_t *names)
     when_ago(api_str(v, "heard"), ago);
     table_cell(t, *name != '\0' ? name : "-");
     table_cell(t, text);
-    table_cellf(t, "%u%%", percent);
+    if (size != FILE_SIZE_UNKNOWN || is_complete)
+        table_cellf(t, "%u%%", percent);
+    else
+        table_cell(t, "?");
     table_cell(t, ago);
     table_cell(t, id);
 }

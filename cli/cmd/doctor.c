@@ -63,6 +63,22 @@ static void say_text(enum doctor_verdict v, const char *check, const char *hint,
     term_line(stdout, hint);
 }
 
+static bool is_for_terminal(const struct doctor *d)
+{
+    return term_is_tty(stdout) && !d->c->json;
+}
+
+static bool hides_passed(const struct doctor *d)
+{
+    return is_for_terminal(d) && !d->c->verbose;
+}
+
+/* The verdict of a passed check whose text the user should still read. */
+static enum doctor_verdict remark(const struct doctor *d)
+{
+    return is_for_terminal(d) ? DOCTOR_NOTE : DOCTOR_OK;
+}
+
 void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
                 const char *hint, const char *fmt, ...)
 {
@@ -78,7 +94,7 @@ void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
     d->counts[v]++;
     if (hint == NULL)
         hint = "";
-    if (d->c->quiet && v < DOCTOR_WARN)
+    if ((d->c->quiet && v < DOCTOR_WARN) || (v == DOCTOR_OK && hides_passed(d)))
         return;
     if (d->c->json)
         say_json(d, v, check, hint, clean);
@@ -627,7 +643,7 @@ static void doctor_config(struct doctor *d)
     for (size_t i = 0; i < 2; i++) {
         if (*files[i] == '\0' || access(files[i], F_OK) != 0)
             continue;
-        doctor_say(d, DOCTOR_OK, "settings",
+        doctor_say(d, remark(d), "settings",
                    "`firn doctor` does not read this file. If the file sets "
                    "data_dir or p2p.listen, pass those values with --data-dir "
                    "DIR and FIRN_P2P_LISTEN.",
@@ -848,8 +864,7 @@ static bool has(const json_t *finding, const char *field, const char *value)
 
 static bool is_running_rollout(const struct doctor *d, const json_t *f)
 {
-    return has(f, "code", "images_replicating") && term_is_tty(stdout) &&
-           !d->c->json;
+    return has(f, "code", "images_replicating") && is_for_terminal(d);
 }
 
 static bool is_finding(const struct doctor *d, const json_t *problem)
@@ -885,8 +900,10 @@ static enum doctor_verdict rate_finding(const struct doctor *d, const json_t *f)
     if (has(f, "severity", "ok") &&
         has_problem_in_verdict(d, api_str(f, "check")))
         return DOCTOR_NOTE;
-    if (has(f, "severity", "ok") || has(f, "code", "doubtful_bases"))
+    if (has(f, "severity", "ok"))
         return DOCTOR_OK;
+    if (has(f, "code", "doubtful_bases"))
+        return remark(d);
     if (has(f, "severity", "notice") && !opts_has(d->o, "strict") &&
         verdict_for_terminal(d->c, d->findings) != NULL)
         return DOCTOR_NOTE;
@@ -1011,9 +1028,12 @@ static void say_summary(const struct doctor *d)
     if (d->counts[DOCTOR_NOTE] > 0)
         snprintf(notes, sizeof notes, "%zu with notes, ",
                  d->counts[DOCTOR_NOTE]);
-    cli_note(d->c, "%zu ok, %s%zu with warnings, %zu failed",
+    cli_note(d->c, "%zu ok, %s%zu with warnings, %zu failed%s",
              d->counts[DOCTOR_OK], notes, d->counts[DOCTOR_WARN],
-             d->counts[DOCTOR_FAIL]);
+             d->counts[DOCTOR_FAIL],
+             hides_passed(d) && d->counts[DOCTOR_OK] > 0
+                 ? "; --verbose lists all checks"
+                 : "");
     if (verdict != NULL)
         say_verdict(d, verdict);
 }
@@ -1162,8 +1182,10 @@ const struct cmd doctor_commands[] = {
          "command also checks whether firewalld, ufw or nftables blocks a "
          "port.\n"
          "\n"
-         "On a terminal, the output ends with the node's verdict, as in the\n"
-         "dashboard. A notice is then printed as note, except with --strict.\n"
+         "On a terminal, the command only counts the checks that are ok;\n"
+         "--verbose lists them too. The output ends with the node's verdict,\n"
+         "as in the dashboard. A notice is then printed as note, except with\n"
+         "--strict.\n"
          "\n"
          "If the node requires a login that you lack, the command checks only\n"
          "whether the node is ready.\n"

@@ -6,7 +6,7 @@
 #include "base/addr.h"
 #include "cli/cmd/cmd.h"
 
-/* DOCTOR_NOTE occurs only on a terminal. Elsewhere, and with --strict, a notice is a warning. */
+/* DOCTOR_NOTE occurs only on a terminal. Elsewhere, and with --strict, most notices are warnings. */
 enum doctor_verdict {
     DOCTOR_OK,
     DOCTOR_NOTE,

@@ -23,17 +23,24 @@
 static void put_progress(const json_t *data)
 {
     char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?";
-    char bottleneck[TRANSFER_BOTTLENECK_SIZE];
+    char bottleneck[TRANSFER_BOTTLENECK_SIZE], unsized[TRANSFER_UNSIZED_SIZE];
     struct transfer_view t;
 
     transfer_read(data, &t);
+    if (term_is_tty(stdout))
+        transfer_estimate_size(&t, t.expected);
     human_size(t.done, done);
     if (t.size != TRANSFER_SIZE_UNKNOWN)
         human_size(t.size, size);
     term_put(stdout, t.id);
     fputs("  ", stdout);
     term_put(stdout, t.state);
-    printf("  %s of %s  ", done, size);
+    if (t.size == TRANSFER_SIZE_UNKNOWN && term_is_tty(stdout)) {
+        transfer_unsized_text(&t, unsized);
+        printf("  %s  ", unsized);
+    } else {
+        printf("  %s of %s  ", done, size);
+    }
     if (*t.error != '\0' || !term_is_tty(stdout)) {
         term_put(stdout, *t.error != '\0' ? t.error : t.hash);
         return;

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "cli/client/legacy.h"
+#include "cli/client/listeners.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/files/files.h"
@@ -91,28 +92,41 @@ static enum err read_activity(struct cli *c, const json_t *stats,
     return pages_walk(c, &p, on_transfer, a, em);
 }
 
+/* The line in a pipe is fixed, and has "0%" for an unknown size. */
+static void print_progress(const struct transfer_view *t)
+{
+    char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?";
+    char unsized[TRANSFER_UNSIZED_SIZE];
+    unsigned percent = 0;
+
+    if (t->size != TRANSFER_SIZE_UNKNOWN) {
+        human_size(t->size, size);
+        percent = human_percent(t->done, t->size);
+    } else if (term_is_tty(stdout)) {
+        transfer_unsized_text(t, unsized);
+        fputs(unsized, stdout);
+        return;
+    }
+    human_size(t->done, done);
+    printf("%3u%%  %s of %s", percent, done, size);
+}
+
 static void print_running(const json_t *v)
 {
-    char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?", rate[HUMAN_SIZE];
-    char left[HUMAN_SIZE] = "";
+    char rate[HUMAN_SIZE], left[HUMAN_SIZE] = "";
     struct transfer_view t;
     const char *image;
     uint64_t seconds;
-    unsigned percent = 0;
 
     transfer_read(v, &t);
     if (term_is_tty(stdout))
         transfer_estimate_size(&t, t.expected);
-    human_size(t.done, done);
     human_rate(t.rate, rate);
-    if (t.size != TRANSFER_SIZE_UNKNOWN) {
-        human_size(t.size, size);
-        percent = human_percent(t.done, t.size);
-    }
     if (transfer_left(&t, &seconds))
         human_duration(seconds, left);
-    printf("           %3u%%  %s of %s  %s%s%s  ", percent, done, size, rate,
-           *left != '\0' ? "  " : "", left);
+    fputs("           ", stdout);
+    print_progress(&t);
+    printf("  %s%s%s  ", rate, *left != '\0' ? "  " : "", left);
     if (*t.name != '\0' && term_is_tty(stdout)) {
         term_line(stdout, t.name);
         return;
@@ -138,6 +152,49 @@ static void print_transfers(const struct activity *a, const json_t *stats)
     json_array_foreach(a->running, i, v) print_running(v);
 }
 
+/* ---- the dashboard --------------------------------------------------------*/
+
+enum { DASHBOARD_SIZE = 1024 };
+
+/* With --node, the node at the URL serves the page, and forwards its requests. */
+static enum err read_serving_node(struct cli *c, json_t *node, json_t **out)
+{
+    enum err e;
+
+    if (c->node == NULL) {
+        *out = json_incref(node);
+        return ERR_OK;
+    }
+    e = http_choose_node(c->http, NULL);
+    if (e != ERR_OK)
+        return e;
+    *out = api_hint(c, "/api/v1/node");
+    return http_choose_node(c->http, c->node);
+}
+
+/* The URL in use is known to work from here, even behind a proxy, but a browser cannot open a Unix
+ * socket. *out is left alone if the node has no other listener; the caller frees it. */
+static enum err find_dashboard(struct cli *c, json_t *node, char **out)
+{
+    char base[DASHBOARD_SIZE];
+    path_auto_t url = {0};
+    json_auto_t *serving = NULL;
+
+    if (strncmp(http_base(c->http), "unix:", strlen("unix:")) != 0) {
+        cli_redact_url(http_base(c->http), base, sizeof base);
+    } else {
+        enum err e = read_serving_node(c, node, &serving);
+
+        if (e != ERR_OK || !listeners_find_any(serving, base, sizeof base))
+            return e;
+    }
+    path_start(&url, base);
+    path_fixed(&url, "/");
+    path_query(&url, "node", c->node);
+    *out = path_text(&url) != NULL ? strdup(path_text(&url)) : NULL;
+    return *out != NULL ? ERR_OK : ERR_NOMEM;
+}
+
 /* ---- this node ------------------------------------------------------------*/
 
 struct status {
@@ -150,6 +207,7 @@ struct status {
     json_t *findings; /* GET /findings; NULL from an older node */
     json_t *members;  /* GET /nodes; NULL without a member list */
     struct activity activity;
+    char *dashboard; /* its URL, or NULL; only for a terminal */
 };
 
 /* `problems` are the findings that affect a component of /readyz. */
@@ -288,6 +346,8 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
         strcmp(api_str(json_object_get(s->node, "cluster"), "state"),
                "member") == 0)
         e = api_call(c, "GET", "/api/v1/nodes", NULL, &s->members, em);
+    if (e == ERR_OK && term_is_tty(stdout) && !c->json && !c->quiet)
+        e = find_dashboard(c, s->node, &s->dashboard);
     return e;
 }
 
@@ -303,6 +363,7 @@ static void clear_status(struct status *s)
     json_decref(s->findings);
     json_decref(s->members);
     json_decref(s->activity.running);
+    free(s->dashboard);
 }
 
 static void print_files(const json_t *total)
@@ -484,6 +545,10 @@ static enum err print_status(const struct cli *c, const struct status *s)
         warn_of_full_disk(s->findings);
     else if (verdict == NULL)
         print_findings(s->findings);
+    if (s->dashboard != NULL) {
+        fputs("dashboard  ", stdout);
+        term_line(stdout, s->dashboard);
+    }
     print_files(json_object_get(s->files, "total"));
     if (s->storage != NULL)
         print_storage(s->storage);
@@ -795,7 +860,7 @@ const struct cmd status_commands[] = {
      .help =
          "Show the health, storage, peers and transfers of the node, and the\n"
          "members of its cluster that are offline. On a terminal, also show\n"
-         "the hits and misses of the cache.\n"
+         "the address of the dashboard, and the hits and misses of the cache.\n"
          "\n"
          "On a terminal, the first line is the node's verdict, as in the\n"
          "dashboard. In a pipe, it covers only the components of /readyz; a\n"

@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/client/summary.h"
@@ -75,6 +76,9 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .size = api_u64(v, "size", TRANSFER_SIZE_UNKNOWN),
         .expected = api_u64(v, "expected_size", 0),
         .done = api_u64(v, "bytes_done", 0),
+        /* The first child of a folder is the list of its names. */
+        .files = sub_or_zero(api_u64(v, "children", 0), 1),
+        .files_done = sub_or_zero(api_u64(v, "children_done", 0), 1),
         .copied = api_u64(v, "bytes_copied", 0),
         .wire = api_u64(v, "bytes_wire", 0),
         .zeros = api_u64(v, "saved_zeros", 0),
@@ -96,6 +100,18 @@ void transfer_read(const json_t *v, struct transfer_view *out)
     out->is_relay_only = legacy_flag(error, "relay_only");
     if (json_is_object(error))
         out->error = api_str(error, "detail");
+}
+
+void transfer_unsized_text(const struct transfer_view *t,
+                           char out[static TRANSFER_UNSIZED_SIZE])
+{
+    char files[HUMAN_FILES_SIZE] = "", done[HUMAN_SIZE];
+
+    if (t->files > 0)
+        human_files(t->files_done, t->files, files);
+    human_size(t->done, done);
+    snprintf(out, TRANSFER_UNSIZED_SIZE, "%s%s%s", files,
+             t->files > 0 ? "  " : "", done);
 }
 
 bool transfer_left(const struct transfer_view *t, uint64_t *out_s)
@@ -283,6 +299,13 @@ void transfer_estimate_size(struct transfer_view *t, uint64_t expected)
     t->done = data;
 }
 
+static void estimate_followed(const struct transfer_watch *w,
+                              struct transfer_view *t)
+{
+    transfer_estimate_size(t, w->what->expected > 0 ? w->what->expected
+                                                    : t->expected);
+}
+
 /* The bar of an import names the phase, and starts again for unpacking. */
 static void show_phase(struct transfer_watch *w, struct transfer_view *t)
 {
@@ -317,7 +340,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     json_decref(w->last);
     w->last = v;
     w->is_over = transfer_is_over(&t);
-    transfer_estimate_size(&t, w->what->expected);
+    estimate_followed(w, &t);
     if (t.import != NULL)
         show_phase(w, &t);
     else if (*t.name != '\0' && w->what->label == w->what->id)
@@ -327,6 +350,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     /* Only the node knows which bytes were zeros or came from a base. */
     progress_report(&w->bar, t.rate,
                     transfer_left(&t, &left_s) ? left_s : PROGRESS_UNKNOWN);
+    progress_count(&w->bar, t.files_done, t.files);
     progress_update(&w->bar, t.done, t.size, clock_mono_ms());
     if (w->what->check != NULL && !w->is_over)
         return w->what->check(w->what->arg, v, &w->why);
@@ -360,7 +384,7 @@ static void report_stop(const struct transfer_watch *w, struct errmsg *em)
     char done[HUMAN_SIZE];
 
     transfer_read(w->last, &t);
-    transfer_estimate_size(&t, w->what->expected);
+    estimate_followed(w, &t);
     human_size(t.done, done);
     if (t.size == TRANSFER_SIZE_UNKNOWN && t.done > 0)
         err_set(em, "Stopped after %s. Run the command again to resume.", done);
@@ -417,17 +441,23 @@ struct transfer_listing {
     uint64_t count;
 };
 
+/* The cells DONE and SIZE: "33%" and "12.0 MiB", "4/12 files" and ">4.00 MiB", or "4.00 MiB" and "?". */
 static void put_size(struct table *t, const struct transfer_view *tr)
 {
-    char size[HUMAN_SIZE] = "?";
-    unsigned percent = 0;
+    char size[HUMAN_SIZE], files[HUMAN_FILES_SIZE];
 
+    human_size(tr->size != TRANSFER_SIZE_UNKNOWN ? tr->size : tr->done, size);
     if (tr->size != TRANSFER_SIZE_UNKNOWN) {
-        human_size(tr->size, size);
-        percent = human_percent(tr->done, tr->size);
+        table_cellf(t, "%u%%", human_percent(tr->done, tr->size));
+        table_cell(t, size);
+    } else if (tr->files > 0) {
+        human_files(tr->files_done, tr->files, files);
+        table_cell(t, files);
+        table_cellf(t, ">%s", size);
+    } else {
+        table_cell(t, size);
+        table_cell(t, "?");
     }
-    table_cellf(t, "%u%%", percent);
-    table_cell(t, size);
 }
 
 /* The bytes on the wire, and what was saved. A column without a value is hidden. */
@@ -708,6 +738,9 @@ const struct cmd transfers_commands[] = {
          "List running, waiting and finished transfers. For an import from a\n"
          "URL, a terminal shows the phase. Below the table, it shows the\n"
          "bottleneck of each transfer, if the node has measured one.\n"
+         "\n"
+         "While the size is unknown, DONE shows the complete files of a\n"
+         "folder, or otherwise the bytes that the node has.\n"
          "\n"
          "TRANSFERRED is the number of bytes that crossed the network. ZEROS,\n"
          "COMPRESSION and BASE show how much each of them saved. A narrow\n"

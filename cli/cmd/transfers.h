@@ -18,15 +18,16 @@ struct transfer_view {
     const char *hash; /* "" while an import does not know it */
     const char *name; /* of the image, folder or file; "" if unknown */
     const char *state;
-    const char *error;      /* the message, or "" */
-    const char *error_code; /* "" when there is none */
-    bool is_relay_only;     /* the error: a source may need an iroh relay */
-    const char *request_id; /* of the request that started it, or "" */
-    uint64_t size;          /* bytes, or TRANSFER_SIZE_UNKNOWN */
-    uint64_t expected; /* bytes without holes, as a ticket claims; 0: unknown */
-    uint64_t done;     /* verified bytes held */
-    uint64_t copied;   /* part of `done` copied from an older version */
-    uint64_t wire;     /* bytes received from peers; 0 from an older node */
+    const char *error;          /* the message, or "" */
+    const char *error_code;     /* "" when there is none */
+    bool is_relay_only;         /* the error: a source may need an iroh relay */
+    const char *request_id;     /* of the request that started it, or "" */
+    uint64_t size;              /* bytes, or TRANSFER_SIZE_UNKNOWN */
+    uint64_t expected;          /* estimated bytes without holes; 0: unknown */
+    uint64_t done;              /* verified bytes held */
+    uint64_t files, files_done; /* of a folder; 0: unknown */
+    uint64_t copied; /* part of `done` copied from an older version */
+    uint64_t wire;   /* bytes received from peers; 0 from an older node */
     uint64_t zeros, compression; /* bytes that each of them saved */
     uint64_t left_s;             /* the node's estimate; UINT64_MAX: none */
     uint64_t rate;               /* current bytes per second */
@@ -46,6 +47,12 @@ void transfer_read(const json_t *v, struct transfer_view *out);
 /* The node knows the size of a collection only at the end of its transfer. Until then, replace
  * `size` by `expected`, unless the transfer has exceeded it. */
 void transfer_estimate_size(struct transfer_view *t, uint64_t expected);
+
+/* The progress of a transfer whose size is unknown, for a terminal: "4/12 files  4.00 MiB", or only
+ * the bytes if the files are unknown too. */
+#define TRANSFER_UNSIZED_SIZE 80
+void transfer_unsized_text(const struct transfer_view *t,
+                           char out[static TRANSFER_UNSIZED_SIZE]);
 
 /* Estimate the remaining time. An older node reports none, so the current rate is
  * used. Returns false if no estimate is possible. */

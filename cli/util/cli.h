@@ -19,6 +19,7 @@ struct cli {
     struct http *http; /* made by main */
     bool json;         /* --json: one JSON object a line */
     bool quiet;        /* --quiet: only names, no notes, no progress bars */
+    bool verbose;      /* --verbose */
     char problem[PROBLEM_CODE_SIZE]; /* code of the latest api_call(), or "" */
     bool lacks_parameter; /* that problem is an unknown field or parameter */
     const char *node;     /* --node, or NULL */

@@ -114,6 +114,13 @@ void human_age(uint64_t seconds, char out[static HUMAN_SIZE])
         snprintf(out, HUMAN_SIZE, "%" PRIu64 " d", seconds / 86400);
 }
 
+void human_files(uint64_t done, uint64_t files,
+                 char out[static HUMAN_FILES_SIZE])
+{
+    snprintf(out, HUMAN_FILES_SIZE, "%" PRIu64 "/%" PRIu64 " file%s", done,
+             files, files == 1 ? "" : "s");
+}
+
 unsigned human_percent(uint64_t part, uint64_t whole)
 {
     if (part >= whole)

@@ -44,6 +44,11 @@ void human_duration(uint64_t seconds, char out[static HUMAN_SIZE]);
 /* "28 s", "3 min", "5 h" or "2 d" */
 void human_age(uint64_t seconds, char out[static HUMAN_SIZE]);
 
+/* "4/12 files", "0/1 file" */
+#define HUMAN_FILES_SIZE 48
+void human_files(uint64_t done, uint64_t files,
+                 char out[static HUMAN_FILES_SIZE]);
+
 /* Whole percent, rounded down: 100 only when `part` is all of `whole`, also
  * when both are 0. */
 unsigned human_percent(uint64_t part, uint64_t whole);

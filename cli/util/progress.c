@@ -57,23 +57,31 @@ static uint64_t time_left(const struct progress *p)
                           : (uint64_t)((double)(p->total - p->done) / p->rate);
 }
 
+static bool counts_files(const struct progress *p)
+{
+    return p->total == PROGRESS_UNKNOWN && p->files > 0;
+}
+
 /* "1.20 GiB of 2.80 GiB  310 MiB/s  0:05", parts left out while unknown. */
 static void render_numbers(const struct progress *p, char *out, size_t cap)
 {
     char done[HUMAN_SIZE], total[HUMAN_SIZE] = "", rate[HUMAN_SIZE] = "";
-    char eta[HUMAN_SIZE] = "";
+    char eta[HUMAN_SIZE] = "", files[HUMAN_FILES_SIZE] = "";
     bool sized = p->total != PROGRESS_UNKNOWN;
     uint64_t left_s = time_left(p);
 
     human_size(p->done, done);
     if (sized)
         human_size(p->total, total);
+    if (counts_files(p))
+        human_files(p->files_done, p->files, files);
     if (p->rate >= 0)
         human_rate((uint64_t)p->rate, rate);
     if (left_s != PROGRESS_UNKNOWN)
         human_duration(left_s, eta);
-    snprintf(out, cap, "%s%s%s%s%s%s%s", done, sized ? " of " : "", total,
-             *rate ? "  " : "", rate, *eta ? "  " : "", eta);
+    snprintf(out, cap, "%s%s%s%s%s%s%s%s%s", files, *files ? "  " : "", done,
+             sized ? " of " : "", total, *rate ? "  " : "", rate,
+             *eta ? "  " : "", eta);
 }
 
 static void render_bar(char *out, unsigned width, unsigned percent)
@@ -102,17 +110,20 @@ static unsigned bar_width(unsigned width, size_t label, size_t numbers)
 void progress_render(const struct progress *p, unsigned width,
                      char out[static PROGRESS_LINE])
 {
-    char numbers[128], bar[BAR_MAX + 1] = "", percent[16] = "";
+    char numbers[192], bar[BAR_MAX + 1] = "", percent[16] = "";
     size_t label = strlen(p->label), room;
     unsigned bar_len;
 
     if (width > PROGRESS_LINE / 4)
         width = PROGRESS_LINE / 4; /* a character may be four bytes */
     render_numbers(p, numbers, sizeof numbers);
-    if (p->total != PROGRESS_UNKNOWN) {
-        unsigned pc = human_percent(p->done, p->total);
+    if (p->total != PROGRESS_UNKNOWN || counts_files(p)) {
+        unsigned pc = counts_files(p) ? human_percent(p->files_done, p->files)
+                                      : human_percent(p->done, p->total);
 
-        snprintf(percent, sizeof percent, "  %3u%%", pc);
+        /* Files differ in size, so their share is not shown as a percentage. */
+        if (!counts_files(p))
+            snprintf(percent, sizeof percent, "  %3u%%", pc);
         bar_len = bar_width(width, label < 24 ? label : 24, strlen(numbers));
         if (bar_len > 0)
             render_bar(bar, bar_len, pc);
@@ -166,6 +177,12 @@ void progress_report(struct progress *p, uint64_t rate, uint64_t left_s)
     p->is_reported = true;
     p->rate = rate > 0 ? (double)rate : -1;
     p->left_s = left_s;
+}
+
+void progress_count(struct progress *p, uint64_t done, uint64_t files)
+{
+    p->files_done = done;
+    p->files = files;
 }
 
 void progress_note(struct progress *p, const char *text)

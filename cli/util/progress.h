@@ -26,6 +26,7 @@ struct progress {
     char note[PROGRESS_NOTE];   /* cleaned; "": none */
     uint64_t done;              /* bytes */
     uint64_t total;             /* bytes or PROGRESS_UNKNOWN */
+    uint64_t files, files_done; /* see progress_count() */
     uint64_t drawn_ms;          /* time of the last drawing */
     uint64_t sample_ms;         /* `rate` is known up to here */
     uint64_t sample_done;
@@ -47,6 +48,8 @@ void progress_skip(struct progress *p, uint64_t bytes);
 /* Show this rate, in bytes per second, and this remaining time, which may be
  * PROGRESS_UNKNOWN, instead of deriving both from the updates. */
 void progress_report(struct progress *p, uint64_t rate, uint64_t left_s);
+/* While the total is unknown, show these numbers of files, and draw the bar from them. */
+void progress_count(struct progress *p, uint64_t done, uint64_t files);
 /* Show this text below the bar from the next update on; "" removes it. */
 void progress_note(struct progress *p, const char *text);
 /* [any] Remove the bar from the screen, so that a line can be printed. A later update draws it

@@ -20,7 +20,7 @@
 struct file_row {
     char hash[HASH_TEXT_SIZE];
     char size[HUMAN_SIZE];
-    unsigned percent;
+    char held[sizeof "100%"];
     char *name; /* allocated; "" if it has none */
     char *rest; /* allocated and cleaned: the name with its remarks */
 };
@@ -242,21 +242,29 @@ static char *format_rest(const json_t *file)
     return text;
 }
 
+/* A partial file never shows 100 %, even after rounding. */
+static void format_held(const json_t *file, char *out, size_t cap)
+{
+    uint64_t size = api_u64(file, "size", FILE_SIZE_UNKNOWN);
+    unsigned percent = human_percent(api_u64(file, "held_bytes", 0), size);
+
+    if (strcmp(api_str(file, "state"), "complete") == 0)
+        snprintf(out, cap, "100%%");
+    else if (size == FILE_SIZE_UNKNOWN)
+        snprintf(out, cap, "?");
+    else
+        snprintf(out, cap, "%u%%", percent < 99 ? percent : 99);
+}
+
 static enum err add_row(struct file_listing *l, const json_t *file)
 {
     uint64_t held = api_u64(file, "held_bytes", 0);
-    struct file_row row = {
-        .percent = human_percent(held, api_u64(file, "size", UINT64_MAX)),
-        .name = strdup(file_shown_name(file)),
-        .rest = format_rest(file)};
+    struct file_row row = {.name = strdup(file_shown_name(file)),
+                           .rest = format_rest(file)};
 
     snprintf(row.hash, sizeof row.hash, "%s", api_str(file, "hash"));
     file_format_size(file, row.size);
-    /* A partial file never shows 100 %, even after rounding. */
-    if (strcmp(api_str(file, "state"), "complete") == 0)
-        row.percent = 100;
-    else if (row.percent > 99)
-        row.percent = 99;
+    format_held(file, row.held, sizeof row.held);
     l->items++;
     l->folders += is_folder(file);
     l->bytes += held;
@@ -346,7 +354,7 @@ static void print_rows(struct file_listing *l)
             json_decref(holders);
             holders = query_holders(l->c, rows + i, len - i);
         }
-        printf("%8s  %3u%%  %.*s  %s", rows[i].size, rows[i].percent,
+        printf("%8s  %4s  %.*s  %s", rows[i].size, rows[i].held,
                FILE_HASH_DIGITS, rows[i].hash, rows[i].rest);
         print_holders(holders, rows[i].hash);
         putchar('\n');

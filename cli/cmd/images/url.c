@@ -4,33 +4,9 @@
 
 #include "base/addr.h"
 #include "cli/client/fleet_view.h"
+#include "cli/client/listeners.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
-
-/* Choose a loopback URL from the addresses on which the node listens. */
-static bool find_loopback(const json_t *node, char *out, size_t size)
-{
-    bool has_tls = json_is_object(json_object_get(node, "http_certificate"));
-    const json_t *listening = json_object_get(node, "http_listening"), *v;
-    struct addr a;
-    size_t i;
-
-    *out = '\0';
-    json_array_foreach(listening, i, v)
-    {
-        if (!json_is_string(v) ||
-            addr_parse(json_string_value(v), &a, NULL) != ERR_OK)
-            continue;
-        if (addr_is_loopback(&a)) {
-            snprintf(out, size, "http://%s", json_string_value(v));
-            return true;
-        }
-        if (addr_is_wildcard(&a))
-            snprintf(out, size, "%s://%s:%u", has_tls ? "https" : "http",
-                     addr_is_v6(&a) ? "[::1]" : "127.0.0.1", addr_port(&a));
-    }
-    return *out != '\0';
-}
 
 /* The URL in use is preferred, because it is known to work. The exceptions are
  * a Unix socket, and TLS where plain HTTP is available. */
@@ -49,7 +25,7 @@ enum err image_base_url(struct cli *c, char out[static IMAGE_BASE_SIZE],
         (strncmp(base, "http://", 7) == 0 || !http_is_here(c->http, &here)))
         return ERR_OK;
     e = api_call(c, "GET", "/api/v1/node", NULL, &node, em);
-    if (e == ERR_OK && !find_loopback(node, out, size)) {
+    if (e == ERR_OK && !listeners_find_loopback(node, out, size)) {
         snprintf(out, size, "%s", base);
         if (is_socket) {
             err_set(em, "the node listens only on a Unix socket; add a TCP "

@@ -62,6 +62,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     const [holder, other, name] = await isStored(a, base) ? [a, b, 'b'] : [b, a, 'a'];
     await until('only the holder has the finding', async () => await hasFinding(holder) && !await hasFinding(other));
     assert.match((await holder.cli(['doctor', '--strict'])).out, /^ok\s+images\s+overlays of base:1 /m);
+    assert.match((await holder.terminal(['doctor', '--strict'])).screen, /^note\s+images\s+overlays of base:1 /m);
 
     await other.succeed(['cluster', 'drain', holder.id]);
     assert.ok(await survivesPrune(other, base));

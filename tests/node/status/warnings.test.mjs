@@ -186,7 +186,7 @@ describe('warnings', { concurrency: true }, () => {
     await crashes.kill9();
     assert.deepEqual(await untilProblems(atlas), ['neighbours_lost: crashes']);
     assert.match((await atlas.terminal(['status'])).screen, /^atlas needs attention: 1 problem.*\s+problems +peers: lost contact with crashes,/);
-    const { screen } = await atlas.terminal(['doctor']);
+    const { screen } = await atlas.terminal(['doctor', '--verbose']);
     assert.match(screen, /^atlas needs attention: 1 problem\s+lost contact with crashes,.*\s+Check its machine/m);
     assert.doesNotMatch(screen, /^ok +peers/m);
     assert.equal(lines(await atlas.output(['status', '--json']))[0].verdict.state, 'needs_attention');

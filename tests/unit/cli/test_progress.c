@@ -73,6 +73,16 @@ TEST(progress, without_a_total_there_is_no_percent)
     check(&p, 79, "-  50.0 MiB  10.0 MiB/s");
 }
 
+TEST(progress, files_fill_the_bar_only_without_a_total)
+{
+    struct progress p = half_way("site");
+
+    progress_count(&p, 3, 12);
+    check(&p, 49, "site   50%  50.0 MiB of 100 MiB  10.0 MiB/s  0:05");
+    p.total = PROGRESS_UNKNOWN;
+    check(&p, 59, "site [===>        ]  3/12 files  50.0 MiB  10.0 MiB/s");
+}
+
 TEST(progress, whole_bar_is_full)
 {
     struct progress p = half_way("x");
