@@ -130,6 +130,29 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     assert.deepEqual(await changedBy('Resume all', 5), [8, 9, 5, 6, 7]);
   });
 
+  await t.test('a folder of unknown size shows its files, and otherwise its bytes', async (tt) => {
+    const it = await fake(tt);
+    const folder = (n, values) => transfer(n, { format: 'hash_seq', state: 'running', bytes_done: 4 << 20, ...values });
+    it.transfers = [
+      folder(9, { children: 13, children_done: 5 }),
+      folder(8, { children: 3, children_done: 1 }),
+      folder(7), // from an older node
+      folder(6, { children: 2, children_done: 1, expected_size: 2 << 20, saved_zeros: 3 << 20 }),
+    ];
+    const page = await openTransfers(tt, it);
+    const shown = async (n) => [await row(page, n).locator('.progress-cell').innerText(),
+      await row(page, n).locator('progress').getAttribute('value'), ...await row(page, n).locator('.sub').allInnerTexts()];
+    assert.deepEqual(await Promise.all([9, 8, 7, 6].map(shown)), [
+      ['33 %', '33', '4 of 12 files'], ['4.00 MiB', null, '0 of 2 files'], ['4.00 MiB', null], ['50 %', '50']]);
+    await assertAccessible(page);
+
+    await it.listening();
+    it.send(Object.assign(it.transfers[0], { children_done: 10 }));
+    await row(page, 9).getByText('9 of 12 files').waitFor();
+    await goTo(page, 'Overview');
+    await row(page, 9).getByText(/of 12 files · 4\.00 MiB/).waitFor();
+  });
+
   await t.test('transfers: each in its tab, the queue in its order', async (tt) => {
     const it = await fake(tt);
     const now = Date.parse(it.transfers.find((x) => x.next_attempt).next_attempt) - 50_000;

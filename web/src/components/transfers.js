@@ -6,6 +6,7 @@ import {
 } from '../lib/format.js';
 import { parseSpeed, speedHint, speedText } from '../lib/limits.js';
 import { holdOf, titleOf } from '../lib/names.js';
+import { doneOf, filesText, percentDone, totalOf } from '../lib/progress.js';
 import { reasonOf } from '../lib/failures.js';
 import { call, callAll, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -285,17 +286,14 @@ const savingsOf = (t) => Object.entries({
   'from the older version': t.bytes_copied,
 }).filter(([, bytes]) => bytes > 0).map(([words, bytes]) => `${size(bytes)} ${words}`);
 
-/** The size of a folder is known only at the end, but its ticket has an estimate. @param {Rest.Transfer} t */
-const totalOf = (t) => t.size ??
-  (t.state === 'running' && (t.expected_size ?? 0) > t.bytes_done ? t.expected_size ?? null : null);
-
 /**
  * "1.2 GiB of 2.8 GiB · 310 MiB/s · 5 s left"
  * @type {(t: Rest.Transfer) => string}
  */
 const factsOf = (t) => [
+  filesText(t),
   totalOf(t) == null || isOver(t) ? size(Math.max(t.bytes_done, t.folder_size ?? 0))
-    : `${size(t.bytes_done)} of ${size(totalOf(t) ?? 0)}`,
+    : `${size(doneOf(t))} of ${size(totalOf(t) ?? 0)}`,
   speedOf(t), whenOf(t),
 ].filter(Boolean).join(' · ');
 
@@ -322,7 +320,7 @@ function terms(t) {
 
 /** @param {TransferProps} props */
 const Progress = ({ t }) => {
-  const done = t.state === 'completed' ? 100 : percent(t.bytes_done, totalOf(t));
+  const done = percentDone(t);
   if (t.state !== 'running' && !(t.bytes_done > 0 && !isOver(t)))
     return html`<span class=${`state ${transferTones[t.state] ?? ''}`}>${transferWords[t.state]}${
       t.state === 'queued' && t.position != null && !t.bottleneck && ` · position ${t.position}`}</span>`;
@@ -330,7 +328,8 @@ const Progress = ({ t }) => {
     <span class="progress-cell" title=${transferWords[t.state]}>
       <${Bar} percent=${done} label=${`Progress of ${titleOf(t)}`}
         tone=${t.state === 'running' ? '' : 'idle'} />
-      <span class="num">${t.state === 'running' ? `${done ?? '?'} %` : transferWords[t.state]}</span>
+      <span class="num">${t.state !== 'running' ? transferWords[t.state]
+        : done == null ? size(t.bytes_done) : `${done} %`}</span>
     </span>`;
 };
 
@@ -383,6 +382,7 @@ function TransferRows({ transfer: t }) {
         <th scope="row"><button type="button" class="fold-button" aria-expanded=${String(isOpen)}
           title=${name} onClick=${() => setOpen(!isOpen)}>
           <${Icon} name=${isOpen ? 'down' : 'right'} /><span class="cut">${name}</span></button>
+          ${!isOpen && filesText(t) && html`<span class="sub muted">${filesText(t)}</span>`}
           ${!isOpen && t.bytes_wire > 0 && t.bytes_wire < 0.9 * t.bytes_done && html`
             <span class="sub muted" title=${savingsOf(t).join('\n')}>${savingsOf(t)[0]}</span>`}</th>
         <td><${Progress} t=${t} /></td>
