@@ -214,16 +214,16 @@ static uint64_t held_by_owner(struct transfer *t)
     return t->is_sequence && owner->is_sequence ? owner->shown : held;
 }
 
-/* `firn send` wraps even a single file in a collection, whose count of children stands still. */
+/* `firn send` wraps even a single file in a collection, whose count of children stands still.
+ * Like a ticket's size, this one may be only a claim, and is only reported. */
 static void measure_only_file(struct transfer *t, const struct children *c)
 {
     struct hash h;
     struct blob *b;
-    bool is_proven = false;
 
     children_hash(c, SINGLE_CHILDREN - 1, &h);
     b = store_inspect(t->transfers->cfg.store, &h);
-    if (b != NULL && blob_size(b, &is_proven) > 0 && is_proven)
+    if (b != NULL)
         t->only_file_bytes = blob_space_needed(b);
     blob_unref(b);
 }
