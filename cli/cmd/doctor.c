@@ -923,7 +923,7 @@ static void say_finding(struct doctor *d, const json_t *f)
     size_t i;
 
     if (is_running_rollout(d, f)) {
-        doctor_say(d, DOCTOR_OK, "images", NULL, "a rollout is running: %s",
+        doctor_say(d, DOCTOR_NOTE, "images", NULL, "a rollout is running: %s",
                    api_str(f, "text"));
         return;
     }

@@ -172,7 +172,7 @@ test('transfers: rate, time left, place and attempts where there are any',
     assert.deepEqual(cells[1],
       ['abcdef-3', 'queued', '0%', '1000 B', '3', hash]);
     assert.deepEqual(cells[2].slice(0, 5),
-      ['abcdef-2', 'queued', 'low', '0%', '?']);
+      ['abcdef-2', 'queued', 'low', '0 B', '?']);
     assert.match(cells[2][5], /^2, next in \d+ d/);
     assert.equal(cells[2][6], 'no answer');
     const piped = (await fake.cli(['transfers'])).out

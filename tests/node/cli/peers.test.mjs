@@ -389,7 +389,7 @@ test('providers lists the nodes that have a blob, or exits with 4', async (t) =>
     { [route]: { json: { items: providers } }, 'GET /api/v1/peers': list([peer()]) });
   const { screen } = await fake.terminal(['providers', hash], { columns: 130 });
   assert.match(screen, new RegExp(`^attic +4\\.00 KiB +100% +\\d+:\\d\\d +${attic}`, 'm'));
-  assert.match(screen, new RegExp(`^- +\\? +0% +\\d+:\\d\\d +${iroh}`, 'm'));
+  assert.match(screen, new RegExp(`^- +\\? +\\? +\\d+:\\d\\d +${iroh}`, 'm'));
   const got = await fake.cli(['providers', hash, '--timeout', '1']);
   assert.match(got.out, new RegExp(`^${attic}\tcomplete\t4096\t4096\t20`));
   assert.match(fake.requests.at(-1).url, /timeout=1$/);
