@@ -33,6 +33,18 @@ static void put_time(struct table *t, const char *text, bool is_tty)
     table_cell(t, here);
 }
 
+/* The complete id of a peer would leave no room for the request on a terminal. */
+static void put_who(struct table *t, const json_t *line)
+{
+    const char *name = api_str(line, "name");
+    const char *who = *name != '\0' ? name : api_str(line, "by");
+
+    if (t->is_tty && text_is_hash(who))
+        table_cellf(t, "%.10s%s", who, t->mark);
+    else
+        table_cell(t, who);
+}
+
 static void put_what(struct table *t, const json_t *line)
 {
     const char *verb = api_str(line, "method"), *why = api_str(line, "reason");
@@ -59,7 +71,6 @@ static enum err print_lines(const struct cli *c, const json_t *list,
     table_init(&t, columns, 5, is_tty, stdout);
     for (size_t i = json_array_size(list); i > 0 && e == ERR_OK; i--) {
         const json_t *line = json_array_get(list, i - 1);
-        const char *name = api_str(line, "name");
         uint64_t status = api_u64(line, "status", 0);
 
         if (c->json) {
@@ -67,7 +78,7 @@ static enum err print_lines(const struct cli *c, const json_t *list,
             continue;
         }
         put_time(&t, api_str(line, "time"), term_is_tty(stdout));
-        table_cell(&t, *name != '\0' ? name : api_str(line, "by"));
+        put_who(&t, line);
         table_cell(&t, api_str(line, "address"));
         if (status != 0)
             table_cellf(&t, "%" PRIu64, status);

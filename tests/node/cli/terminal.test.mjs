@@ -1,5 +1,5 @@
 // What a new user first sees on a terminal: the short help, the dashboard's address in firn status,
-// and the short report of firn doctor.
+// the short report of firn doctor, and cut cells.
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { test } from 'node:test';
 
 import { Client, code, lines, listedCommands } from '../lib/cli.mjs';
 import { formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { fakeNode } from '../lib/fake_node.mjs';
 import { pathProxy } from '../lib/path_proxy.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
@@ -72,6 +73,16 @@ test('status gives the address of the dashboard', async (t) => {
   await t.test('unless the node has only a Unix socket', async (tt) => {
     assert.equal(await dashboardOf((await startWithSocket(tt, [])).owner), undefined);
   });
+});
+
+test('audit shortens the id of a peer and marks what it cuts, but not in a pipe', async (t) => {
+  const [id, target] = ['ab'.repeat(32), 'x'.repeat(80)];
+  const items = [{ id: 1, time: '2026-12-31T09:30:41Z', by: 'peer', name: id, action: 'readDocument', target, status: 403 }];
+  const fake = await fakeNode(t, { 'GET /api/v1/audit': { json: { items, next: null } } });
+  const [, row] = await screenLines(fake, ['audit'], { env: { LC_ALL: 'C.UTF-8' } });
+  assert.match(row, / ababababab… +403 +readDocument x+…$/);
+  assert.equal(row.length, 80);
+  assert.deepEqual((await fake.output(['audit'])).split('\t').slice(1), [id, '', '403', `readDocument ${target}`]);
 });
 
 test('doctor counts the passed checks, and lists them with --verbose or in a pipe', async (t) => {
