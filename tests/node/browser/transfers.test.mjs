@@ -96,6 +96,8 @@ async function fake(t, routes = {}) {
 const row = (page, n) => page.locator(`.transfer[data-id="5f03a1-${n}"]`);
 const ids = (page, state) => page.locator(`.transfer[data-state=${state}]`)
   .evaluateAll((all) => all.map((r) => Number(r.dataset.id.split('-')[1])));
+/** The fake's list ignores its events, and would undo them. */
+const stallList = (page) => page.route(/\/transfers\?limit=/, () => {});
 const unfold = (page, n) => row(page, n).locator('.fold-button').click();
 const tab = (page, name) => page.getByRole('navigation', { name: 'Transfers shown' })
   .getByRole('link', { name }).click();
@@ -348,10 +350,21 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     }]);
   });
 
+  await t.test('transfers: a replica and a rollout of one image are one download, and are paused together', async (tt) => {
+    const it = await fake(tt);
+    const same = { hash: hashOf(1), state: 'running', size: 100, bytes_done: 40, request_id: null };
+    it.transfers = [transfer(4, { ...same, request_id: 'r-1' }), transfer(3, same), transfer(2, { ...same, bytes_fetched: 40 })];
+    const page = await openTransfers(tt, it);
+    assert.deepEqual(await ids(page, 'running'), [4, 2], 'the request of a user keeps its row');
+    await row(page, 2).getByRole('button', { name: /^Pause/ }).click();
+    await until('both are paused', () => it.transfers.map(({ state }) => state).join() === 'running,paused,paused');
+  });
+
   await t.test('transfers: they move as events tell', async (tt) => {
     const it = await fake(tt);
     const page = await openTransfers(tt, it);
     await it.listening();
+    await stallList(page);
     const [running] = transfers();
     it.send({
       ...running, state: 'completed', bytes_done: running.size,
@@ -366,6 +379,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const it = await fake(tt);
     const page = await openTransfers(tt, it);
     await it.listening();
+    await stallList(page);
     const [running, queued] = transfers();
     it.send({ ...running, bytes_done: 2 ** 20, bytes_fetched: 2 ** 20 });
     it.send({ ...queued, state: 'cancelled', ended: new Date().toISOString() });

@@ -17,7 +17,7 @@ import { now } from '../state/node.js';
 import { complain, curlButtons, go, hrefOf, say, units } from '../state/page.js';
 import { nameOf, watchPeers, withNames } from '../state/peers.js';
 import {
-  inState, isOver, loadTransfers, patchTransfer, secondsLeft, transferChanged, transfers,
+  idsOf, inState, isOver, loadTransfers, patchTransfer, secondsLeft, transferChanged, transfers,
   transfersProblem,
 } from '../state/transfers.js';
 import { Bottleneck } from './bottleneck.js';
@@ -40,7 +40,7 @@ const priorities = ['low', 'normal', 'high', 'critical'];
 /** @type {(t: Rest.Transfer, patch: Rest.TransferPatch, doing: string) => Promise<boolean>} */
 async function changeTransfer(t, patch, doing) {
   try {
-    await patchTransfer(t.id, patch);
+    for (const id of idsOf(t)) await patchTransfer(id, patch);
     return true;
   } catch (problem) {
     complain(problem, doing);
@@ -51,7 +51,7 @@ async function changeTransfer(t, patch, doing) {
 /** @param {Rest.Transfer} t */
 async function cancel(t) {
   try {
-    await call('DELETE', routes.transfer(t.id));
+    for (const id of idsOf(t)) await call('DELETE', routes.transfer(id));
   } catch (problem) {
     complain(problem, 'Cancelling');
   }

@@ -40,12 +40,29 @@ const rank = (transfer) => order[transfer.state] ?? 3;
 const place = (transfer) => transfer.position || Infinity;
 
 /**
+ * The node starts a transfer for each of its reasons to keep a blob, such as a replica and a rollout. Only one of them
+ * downloads, and the others wait for it.
+ * @type {(t: Rest.Transfer) => string} equal for the transfers of one download
+ */
+const downloadOf = (t) => (t.request_id === null && !t.import ? `${t.hash} ${t.state}` : t.id);
+
+/** The ids that the row of `t` stands for. @param {Rest.Transfer} t */
+export const idsOf = (t) => [t.id, ...[...byId.value?.values() ?? []]
+  .filter((it) => it.id !== t.id && !it.bytes_fetched && downloadOf(it) === downloadOf(t)).map((it) => it.id)];
+
+/** @type {(list: Rest.Transfer[]) => Rest.Transfer[]} */
+function withoutWaiters(list) {
+  const shown = new Set(list.filter((t) => t.bytes_fetched).map(downloadOf));
+  return list.filter((t) => t.bytes_fetched || (!shown.has(downloadOf(t)) && shown.add(downloadOf(t))));
+}
+
+/**
  * Running ones first, then the queue in its order, paused ones, the newest ended. A folder has
  * one row, so its completed parts are omitted.
  */
 export const transfers = computed(() => {
   if (!byId.value) return null;
-  return [...byId.value.values()].filter((t) => !t.part_of || t.state !== 'completed').sort(
+  return withoutWaiters([...byId.value.values()].filter((t) => !t.part_of || t.state !== 'completed')).sort(
     (a, b) =>
       rank(a) - rank(b) || (place(a) - place(b) || 0) ||
       (b.created ?? '').localeCompare(a.created ?? ''),

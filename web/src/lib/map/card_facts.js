@@ -2,6 +2,7 @@
 import { count, duration, percent, size, visible } from '../format.js';
 import { fullness } from '../graph.js';
 import { titleOf } from '../names.js';
+import { doneOf, percentDone, totalOf } from '../progress.js';
 /** @import { NodeData } from '../graph.js' */
 /** @import { Flow } from './flows.js' */
 /** @import { MapNode } from './model.js' */
@@ -39,8 +40,8 @@ export function cardOf({ id, kind, word, note, done, role, site, isOwn, hasSubje
   const { address = '', version, peer, drawn } = row ?? {};
   const isOffline = kind === 'offline';
   const running = isOwn ? downloads.filter((it) => it.state === 'running') : [];
-  const [has, total] = /** @type {const} */ (['bytes_done', 'size']).map((field) => running.reduce((sum, it) => sum + (it[field] ?? NaN), 0));
-  const progress = hasSubject ? kind === 'arriving' && done : total > 0 && percent(has, total);
+  const [has, total] = [doneOf, totalOf].map((bytesOf) => running.reduce((sum, it) => sum + (bytesOf(it) ?? NaN), 0));
+  const progress = hasSubject ? kind === 'arriving' && done : running.length === 1 ? percentDone(running[0]) : total > 0 && percent(has, total);
   const activity = flows.some((it) => it.to === id) ? 'receiving' : flows.some((it) => it.from === id) && 'sending';
   const remark = note === 'this node' || note === 'offline' ? '' : note.replace(/^offline for/, 'no contact for');
   // Most uploads without a name are the values of documents.
