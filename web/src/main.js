@@ -109,6 +109,7 @@ const App = () => wantedLogin.value && !canResume() ? null : html`
     <${Banners} />
     ${session.value !== undefined && html`<${ShownPage} />`}
   </div>
+  ${session.value === undefined && html`<p class="starting" role="status">Loading…</p>`}
   <aside aria-label="Messages"><${Reason} /><${Notices} /></aside>
   <${Dialog} />
   ${!wantedLogin.value && html`<${DropZone} />`}`;
@@ -134,6 +135,7 @@ afterLoginLink(() => {
   startLogin();
   startState();
   const app = /** @type {HTMLElement} */ (document.getElementById('app'));
+  app.replaceChildren(); // "Loading…" of index.html
   render(html`<${App} />`, app);
   effect(() => (wantedLogin.value ? untracked(() => showLogin(app)) : undefined));
 });

@@ -48,7 +48,7 @@ test('the first login uses the code from the log', { skip }, async (t) => {
   const [, code] = await until('the log has a code', () => /the code (\S+)/.exec(node.log));
   const context = await openContext(t);
   await context.addInitScript(() => new MutationObserver(() => {
-    if (document.querySelector('.sidebar')) window.firstOpacity ??= getComputedStyle(document.getElementById('app')).opacity;
+    if (document.querySelector('.sidebar')) window.firstOpacity ??= getComputedStyle(document.querySelector('.sidebar')).opacity;
   }).observe(document, { childList: true, subtree: true }));
   const page = await openForm(context);
   assert.equal(await page.evaluate(() => window.firstOpacity), '0', 'the dashboard is invisible before the form');

@@ -66,7 +66,11 @@ export async function openPage(context, url, password) {
 export async function goTo(page, title) {
   const opener = page.getByRole('button', { name: 'Menu', exact: true });
   if (await opener.isVisible()) await opener.click();
-  const link = page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: title });
+  const pages = page.getByRole('navigation', { name: 'Pages' });
+  await pages.getByRole('group', { name: 'Cluster' }).waitFor();
+  const link = pages.getByRole('link', { name: title });
+  const folded = pages.getByRole('button', { name: 'Cluster', expanded: false });
+  if (!await link.count() && await folded.count()) await folded.click();
   if (await link.count()) return link.click();
   await page.getByRole('button', { name: 'More pages and settings' }).click();
   return page.getByRole('menuitem', { name: title }).click();

@@ -428,6 +428,13 @@ export function Dialog() {
 
 // ---- errors -----------------------------------------------------------------
 
+/**
+ * A text of the node, with its `commands` as code. Backticks within a word belong to a name, and stay.
+ * @param {string | null | undefined} text
+ */
+export const withCode = (text) => visible(text).split(/(?<![^ (])`([^`]+)`(?![^ ).,;:?])/)
+  .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
+
 /** @typedef {{ message: string, hint?: string, details?: string }} FormError */
 
 /**
@@ -435,8 +442,8 @@ export function Dialog() {
  * @param {{ of: { hint?: string, details?: string } }} props
  */
 export const Advice = ({ of: { hint, details } }) => html`
-  ${hint && html`<p class="muted">${hint}</p>`}
-  ${details && html`<details class="cause"><summary>Details</summary>${visible(details)}</details>`}`;
+  ${hint && html`<p class="muted">${withCode(hint)}</p>`}
+  ${details && html`<details class="cause"><summary>Details</summary>${withCode(details)}</details>`}`;
 
 /**
  * An error in a part of the page. `doing` names the action that failed.
@@ -444,7 +451,7 @@ export const Advice = ({ of: { hint, details } }) => html`
  */
 export const ProblemBox = ({ problem, doing, onRetry }) => html`
   <div class="problem" role="alert">
-    <p><strong>${doing} failed.</strong> ${visible(problem.message)}</p>
+    <p><strong>${doing} failed.</strong> ${withCode(problem.message)}</p>
     <${Advice} of=${problem} />
     ${onRetry && html`
       <button type="button" class="button small" onClick=${onRetry}>
@@ -457,7 +464,7 @@ export const ProblemBox = ({ problem, doing, onRetry }) => html`
  */
 export const FormErrorText = ({ error, id }) => error && html`
   <div class="form-error" id=${id} role="alert">
-    ${visible(error.message)}<${Advice} of=${error} /></div>`;
+    ${withCode(error.message)}<${Advice} of=${error} /></div>`;
 
 // ---- lists ------------------------------------------------------------------
 

@@ -1,20 +1,21 @@
 // The sidebar, which is a drawer on a phone, and the banners and notices of all pages.
-import { signal } from '@preact/signals';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { effect, signal } from '@preact/signals';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { routes } from '../api/routes.js';
 import { clock, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { connection, isStale, lostAt } from '../state/events.js';
 import { whyNot } from '../state/login.js';
-import { node } from '../state/node.js';
+import { node, nodeProblem } from '../state/node.js';
 import {
-  curlButtons, dismiss, go, hrefOf, morePages, notices, pages, route, theme, units,
+  curlButtons, dismiss, go, hrefOf, morePages, notices, pageGroups, remembered, route, theme, units,
 } from '../state/page.js';
-import { Advice, elementsOf, Icon, Logo, Menu } from './controls.js';
+import { Advice, elementsOf, Icon, Logo, Menu, withCode } from './controls.js';
 import { LoginMenu } from './login.js';
 import { MachineMark, MachineMenu } from './nodes/nodes.js';
 import { Search } from './search.js';
+/** @import { Page } from '../state/page.js' */
 /** @import { MenuItem } from './controls.js' */
 
 const states = {
@@ -64,19 +65,53 @@ function GearMenu() {
 /** @type {Record<string, string>} the other pages have an icon of their own name */
 const icons = { files: 'folder', docs: 'file' };
 
-function Navigation() {
-  const { page } = route.value;
+/** Remembered, so that the next visit shows the complete navigation before the node responds. */
+const hasCluster = remembered(`firn.cluster ${location.pathname}`, ['unknown', 'yes', 'no']);
+effect(() => {
+  if (node.value) hasCluster.value = node.value.cluster?.state === 'none' ? 'no' : 'yes';
+});
+
+/** @param {Page} page */
+const isCurrent = ({ name }) => name === (route.value.page.of ?? route.value.page.name);
+
+/** @param {Page[]} pages */
+const linksTo = (pages) => pages.map((it) => html`
+  <a key=${it.name} href=${hrefOf(it.name)} onClick=${closeDrawer} aria-current=${isCurrent(it) ? 'page' : undefined}>
+    <${Icon} name=${icons[it.name] ?? it.name} />${it.title}</a>`);
+
+/** @param {{ title: string, head?: unknown, children?: unknown }} props */
+const Group = ({ title, head, children }) => html`
+  <div role="group" aria-label=${title}>${head || html`<p class="group-head">${title}</p>`}${children}</div>`;
+
+/** The group stays open when the user leaves its page, so that the link under the pointer does not move. */
+function ClusterGroup() {
+  const hasCurrent = pageGroups.cluster.some(isCurrent);
+  const [isOpen, setOpen] = useState(hasCurrent);
+  useLayoutEffect(() => {
+    if (hasCurrent) setOpen(true);
+  }, [route.value.page]);
+  const canFold = hasCluster.value === 'no';
   return html`
-    <nav class="pages" aria-label="Pages">
-      ${pages.map(({ name, title }) => html`
-        <a key=${name} href=${hrefOf(name)} onClick=${closeDrawer}
-          aria-current=${name === (page.of ?? page.name) ? 'page' : undefined}>
-          <${Icon} name=${icons[name] ?? name} />${title}</a>`)}
-      ${!whyNot('metrics:read') && html`
-        <a href=${routes.metrics()} target="_blank" title="For Prometheus; opens in a new tab" onClick=${closeDrawer}>
-          <${Icon} name="metrics" />Metrics<${Icon} name="outside" /></a>`}
-    </nav>`;
+    <${Group} title="Cluster" head=${canFold && html`
+      <button type="button" class="group-head" aria-expanded=${isOpen} title="These pages need a cluster"
+        onClick=${() => setOpen(!isOpen)}>Cluster<${Icon} name=${isOpen ? 'down' : 'right'} /></button>`}>
+      ${(isOpen || !canFold) && linksTo(pageGroups.cluster)}<//>`;
 }
+
+/** The lower groups wait until it is known whether the first of them is folded, so that no link moves. */
+const Navigation = () => html`
+  <nav class="pages" aria-label="Pages">
+    ${linksTo(pageGroups.first)}
+    <${Group} title="Content">${linksTo(pageGroups.content)}<//>
+    ${(hasCluster.value !== 'unknown' || nodeProblem.value) && html`
+      <${ClusterGroup} />
+      <${Group} title="This node">
+        ${linksTo(pageGroups.node)}
+        ${!whyNot('metrics:read') && html`
+          <a href=${routes.metrics()} target="_blank" title="For Prometheus; opens in a new tab" onClick=${closeDrawer}>
+            <${Icon} name="metrics" />Metrics<${Icon} name="outside" /></a>`}
+      <//>`}
+  </nav>`;
 
 /** While the drawer is open, the rest of the page is inert. */
 export const isDrawerOpen = signal(false);
@@ -134,7 +169,7 @@ export const Notices = () => html`
     ${notices.value.map((notice) => html`
       <div key=${notice.id} class=${`notice ${notice.kind}`}>
         <div>
-          <p>${visible(notice.text)}</p>
+          <p>${(notice.kind === 'error' ? withCode : visible)(notice.text)}</p>
           <${Advice} of=${notice} />
         </div>
         <button type="button" class="button bare" aria-label="Dismiss"

@@ -14,10 +14,17 @@ import { asProblem } from '../api/client.js';
 
 /** @typedef {{ name: string, title: string, of?: string }} Page */
 
-/** The pages of the sidebar. @type {Page[]} */
-export const pages = ['Overview', 'Nodes', 'Images', 'Files', 'Transfers', 'Keys', 'Documents',
-  'Configurations', 'Services', 'Access', 'Settings', 'Logs', 'API']
-  .map((title) => ({ name: title === 'Documents' ? 'docs' : title.toLowerCase(), title }));
+/** @type {(...titles: string[]) => Page[]} */
+const titled = (...titles) => titles.map((title) => ({ name: title === 'Documents' ? 'docs' : title.toLowerCase(), title }));
+
+/** The pages of the sidebar, in its groups. Those of `cluster` are of no use without a cluster. */
+export const pageGroups = {
+  first: titled('Overview', 'Nodes'),
+  content: titled('Files', 'Documents', 'Images', 'Transfers'),
+  cluster: titled('Keys', 'Configurations', 'Services'),
+  node: titled('Access', 'Settings', 'Logs', 'API'),
+};
+const pages = Object.values(pageGroups).flat();
 
 /** `of` is the page of the sidebar that each belongs to. @type {Page[]} */
 export const morePages = [
