@@ -75,7 +75,7 @@ test('a replica that will not arrive is flagged', () => {
     return `${tone}: ${words}`;
   };
   assert.equal(cell({}), 'busy: fetching');
-  assert.equal(cell({ progress: { state: 'running', bytes_done: 50 } }), 'busy: 25 %');
+  assert.equal(cell({ progress: { state: 'running', bytes_done: 50 } }), 'busy: 25%');
   assert.equal(cell({ progress: { state: 'failed', error: 'no disk' } }), 'bad: failed');
   assert.equal(cell({}, false), 'bad: missing');
   assert.equal(cell({ state: 'none', full: true }), 'bad: no space');

@@ -19,7 +19,7 @@ import { happenings, hasMoved } from '../../../web/src/lib/happened.js';
 import { advice, parseReadyz, quality } from '../../../web/src/lib/health.js';
 import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
   from '../../../web/src/lib/input.js';
-import { daysText, hoursText, isSetAtRunTime, parseSpeed, settingText, speedText, whatText, whenText }
+import { daysText, hoursText, parseSpeed, speedText, whatText, whenText }
   from '../../../web/src/lib/limits.js';
 import { isSystemEvent, titleOf, withEvent, withPeerNames } from '../../../web/src/lib/names.js';
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
@@ -100,10 +100,10 @@ test('small measures never read as nothing', () => {
   assert.equal(milliseconds(0.02), '< 0.1 ms');
   assert.equal(milliseconds(0.42), '0.4 ms');
   assert.equal(milliseconds(130.4), '130 ms');
-  assert.equal(share(0), '0 %');
-  assert.equal(share(0.0002), '< 0.1 %');
-  assert.equal(share(0.02), '2.0 %');
-  assert.equal(share(1), '100 %');
+  assert.equal(share(0), '0%');
+  assert.equal(share(0.0002), '< 0.1%');
+  assert.equal(share(0.02), '2.0%');
+  assert.equal(share(1), '100%');
   assert.equal(ago(null, 0), 'never');
   assert.equal(ago('2026-11-20T10:00:00Z', Date.UTC(2026, 10, 20, 10, 3, 4)),
     '3 min ago');
@@ -240,9 +240,6 @@ test('a speed that was written is read as the same number', () => {
     ['500 kB/s', '300 KiB/s', '500 KiB/s', '1.5 MB/s']);
   assert.deepEqual([4e5, 1e6, 2e6].map((bytes) => rate(roundRateUp(bytes, false), false)),
     ['500 KiB/s', '1.00 MiB/s', '2.00 MiB/s']);
-  const limit = { name: 'limits.upload', value: 5e6, text: '5000000', source: 'file', where: '/var/lib/firn/limits' };
-  assert.equal(settingText(limit), '5 MB/s');
-  assert.deepEqual([limit, { ...limit, where: '/etc/firn/limits:3' }].map(isSetAtRunTime), [true, false]);
   for (const bytes of [1, 7, 999, 1000, 1024, 1572864, 12345678, 2 ** 33, 2 ** 34])
     for (const inBits of [false, true])
       assert.equal(parseSpeed(speedText(bytes, inBits)), bytes);
@@ -259,7 +256,7 @@ test('an entry of the week in words', () => {
   assert.equal(hoursText({ from: '22:00', to: '06:00' }), '22:00 to 06:00 of the next day');
   assert.equal(whenText({ from: '08:00', to: '18:00' }), 'Every day, 08:00 to 18:00');
   assert.equal(whatText({ upload_bytes_per_s: 1e6 }),
-    'sends at most 1 MB/s, receives without a limit');
+    'sends at most 976 KiB/s, receives without a limit');
   assert.equal(whatText({}), 'sends and receives without a limit');
   assert.equal(whatText({ upload_bytes_per_s: 1e6, download_bytes_per_s: 1e6 }, true),
     'sends and receives at most 8 Mbit/s each');

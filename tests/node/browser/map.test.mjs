@@ -161,7 +161,7 @@ for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [9, 2, 40], [12, 3
 test('the map marks the dead node and each relayed or lossy link', () => {
   const { nodes, links, graph } = inputOf({ nodes: 9, sites: 2, flows: 0 }, { change(topology) { topology.links[0].loss = 0.3; } });
   assert.deepEqual([...nodes.values()].filter((it) => it.tone).map((it) => [it.name, it.note]), [['lisbon-03', 'offline']]);
-  assert.deepEqual(links.filter((it) => /relayed|poor/.test(it.kind)).map((it) => it.text), ['30 % loss', 'relayed']);
+  assert.deepEqual(links.filter((it) => /relayed|poor/.test(it.kind)).map((it) => it.text), ['30% loss', 'relayed']);
   assert.deepEqual(siteLinks([...graph.links.values()]).map((it) => [it.sites, it.word]), [['berlin – lisbon', 'slow']]);
 });
 

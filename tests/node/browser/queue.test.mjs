@@ -32,7 +32,7 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     await press('Save');
     await page.locator('.notice', { hasText: 'limits were saved' }).waitFor();
     assert.equal((await limits()).download_bytes_per_s, 200_000);
-    await page.locator('.limits-now', { hasText: 'receives at most 200 kB/s' }).waitFor();
+    await page.locator('.limits-now', { hasText: 'receives at most 195 KiB/s' }).waitFor();
   });
 
   await t.test('of three the one that is put first is next', async () => {
@@ -56,11 +56,11 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     const slowMode = (checked) => page.getByRole('switch', { name: 'Slow mode', checked });
     await slowMode(false).click();
     await slowMode(true).waitFor();
-    await row(first).getByText('limited by slow mode (30 kB/s)').waitFor();
+    await row(first).getByText('limited by slow mode (29.2 KiB/s)').waitFor();
     await assertAccessible(page);
     await press('Turn off slow mode');
     await slowMode(false).waitFor();
-    await row(first).getByText("limited by this node's download limit (40 kB/s)").waitFor();
+    await row(first).getByText("limited by this node's download limit (39 KiB/s)").waitFor();
     await row(first).getByRole('link', { name: 'Change the limits' }).click();
     await page.getByLabel('In slow mode, receiving').waitFor();
     await go('Transfers');

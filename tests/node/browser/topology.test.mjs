@@ -114,7 +114,7 @@ test('the map', { skip: missing }, async (t) => {
     await page.emulateMedia({ reducedMotion: 'no-preference' });
     assert.equal(await page.locator('svg.map-motion').evaluate((it) => it.getAnimations().length), 1);
     await page.getByRole('link', { name: /^Links/ }).click();
-    await shows(page.getByRole('table', { name: 'Links between sites' }), /berlin – lisbon slow 8 1\d\d ms 0 %/);
+    await shows(page.getByRole('table', { name: 'Links between sites' }), /berlin – lisbon slow 8 1\d\d ms 0%/);
     await page.locator('.map-focus').waitFor({ state: 'detached' });
     assertCalm(page);
   });

@@ -91,7 +91,7 @@ async function tour(t, user) {
     await a.select('Placement', 'All nodes');
     await a.confirm('Save');
     await b.open('Transfers');
-    await b.sees("limited by atlas's upload limit (50 kB/s)");
+    await b.sees("limited by atlas's upload limit (48.8 KiB/s)");
     await b.sees('debian:12');
     await assertAccessible(b.page);
     await limitUploads('0', 0);

@@ -194,7 +194,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     Object.assign(it.transfers[2], { bottleneck: { kind: 'queue', summary: 'waiting in the queue' } });
     const page = await openTransfers(tt, it);
     assert.equal(await row(page, 10).locator('.bottleneck p').textContent(),
-      `limited by the link to ${evil} (120 ms round trip, 1.2 % loss), the main one of 2 sources`);
+      `limited by the link to ${evil} (120 ms round trip, 1.2% loss), the main one of 2 sources`);
     assert.equal(await row(page, 10).getByRole('link', { name: 'Test the link' }).getAttribute('href'),
       `#/nodes/${elm.id}`);
     await row(page, 12).getByText('limited by something new').waitFor();
@@ -456,7 +456,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     assert.ok(await page.getByRole('button', { name: 'Save' }).isDisabled());
     await page.getByLabel('Node total, sending').fill('fast');
     await press(page, 'Save');
-    await page.locator('.form-error', { hasText: '10 MB/s or 80 Mbit/s' }).waitFor();
+    await page.locator('.form-error', { hasText: '10 MiB/s or 80 Mbit/s' }).waitFor();
     assert.equal(it.asked.length, 0);
     await page.getByLabel('Node total, sending').fill('80 Mbit/s');
     assert.ok(await page.getByRole('button', { name: 'Save' }).isDisabled());
@@ -517,7 +517,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await form.getByLabel('From').fill('23:30');
     await form.getByLabel('To', { exact: true }).fill('00:00');
     await form.getByLabel('Sending').fill('2 MB/s');
-    await form.getByText('Wed, 23:30 to midnight: sends at most 2 MB/s').waitFor();
+    await form.getByText('Wed, 23:30 to midnight: sends at most 1.9 MiB/s').waitFor();
     await press(form, 'Add');
     await until('three', async () => (await entries.count()) === 3);
     assert.deepEqual(it.schedule[2], {

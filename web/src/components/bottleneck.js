@@ -1,7 +1,7 @@
 // Why a transfer is slow, and the remedy for it.
 import { html } from 'htm/preact';
 import { milliseconds, share, visible } from '../lib/format.js';
-import { speedText } from '../lib/limits.js';
+import { limitRate } from '../lib/limits.js';
 import { addressOf } from '../lib/machine.js';
 import { patchLimits } from '../state/limits.js';
 import { whyNotForward } from '../state/login.js';
@@ -11,7 +11,7 @@ import { Button } from './controls.js';
 
 /** The node's words, with the figures. @type {(t: Rest.Transfer, b: Rest.Bottleneck) => string} */
 function textOf({ position }, { summary, limit, link, other_sources }) {
-  const figures = limit ? speedText(limit.bytes_per_s, units.value === 'bits')
+  const figures = limit ? limitRate(limit.bytes_per_s, units.value === 'bits')
     : link ? `${milliseconds(link.rtt_ms)} round trip, ${share(link.loss)} loss`
       : position && `position ${position}`;
   return `${visible(summary)}${figures ? ` (${figures})` : ''}${

@@ -1,7 +1,7 @@
 // The chart of what this node receives and sends.
 import { html } from 'htm/preact';
 import { rateOr, roundRateUp } from '../lib/format.js';
-import { speedText } from '../lib/limits.js';
+import { limitRate } from '../lib/limits.js';
 import { units } from '../state/page.js';
 
 const width = 600;
@@ -78,7 +78,7 @@ export function TrafficChart({ received, sent, span, limit = 0, axis, isSmall })
         <figcaption>
           <span><i class="key in"></i>Received <strong class="num">${text(received.at(-1))}</strong></span>
           <span><i class="key out"></i>Sent <strong class="num">${text(sent.at(-1))}</strong></span>
-          ${limit > 0 && html`<span><i class="key limit"></i>Download limit <strong class="num">${speedText(limit, inBits)}</strong></span>`}
+          ${limit > 0 && html`<span><i class="key limit"></i>Download limit <strong class="num">${limitRate(limit, inBits)}</strong></span>`}
           <span class="spring"></span><span class="muted">${span}</span>
         </figcaption>`}
     </figure>`;

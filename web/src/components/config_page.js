@@ -10,7 +10,7 @@ import { useHint, useLoad } from '../state/loading.js';
 import { go, hrefOf, route, say } from '../state/page.js';
 import { withTargets } from '../state/rollouts.js';
 import { ConfigDiff } from './config_diff.js';
-import { ask, Badge, Button, Command, confirmLoss, Field } from './controls.js';
+import { ask, Badge, Button, Command, confirmLoss, Field, withCode } from './controls.js';
 import { NodeLink, nodeNameOf, useFew, When } from './lists.js';
 import { Card, Empty, Page, Pending, Table, Tabs, useFocusAfterLink } from './page.js';
 import { RolloutCard } from './rollouts.js';
@@ -108,7 +108,7 @@ const stateOf = (it) => html`
   ${it.online && (it.stopped || it.outdated) && html` <${Badge} tone="warn">${it.stopped ? 'stopped' : 'outdated'}<//>`}
   ${it.health === 'down' && html` <${Badge} tone="bad">service down<//>`}
   ${it.once && html` <span class="tag" title="This follower applies a revision only when it is run again.">--once</span>`}
-  ${it.state === 'pending' && html` <span class="muted">${visible(it.reason)}</span>`}
+  ${it.state === 'pending' && html` <span class="muted">${withCode(it.reason)}</span>`}
   ${it.error && (it.failed_revision || !it.reason) && html`<pre class="follower-error" tabindex="0">${
     it.failed_revision && `Revision ${it.failed_revision}: `}${
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;

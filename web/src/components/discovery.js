@@ -4,7 +4,7 @@ import { ago, count, shortHash, visible } from '../lib/format.js';
 import { now } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { sources, sourcesProblem } from '../state/peers.js';
-import { ProblemBox } from './controls.js';
+import { ProblemBox, withCode } from './controls.js';
 
 const aboutSource = {
   static: 'the static list in the settings',
@@ -48,7 +48,7 @@ function Source({ source: s }) {
         ${' '}ran ${count(s.runs, 'time')}${faults.length > 0 && ` · ${faults.join(', ')}`}</p>`
         : html`<p class="facts-line">${idleText[s.name] ??
             `disabled by discovery.${s.name}.enabled`}</p>`}
-      ${s.error && html`<p class="transfer-error">${visible(s.error)}</p>`}
+      ${s.error && html`<p class="transfer-error">${withCode(s.error)}</p>`}
       ${s.sightings.length > 0 && html`
         <details class="sources"><summary>sees ${count(s.sightings.length, 'node')}</summary>
           <ul>${s.sightings.map((it) => html`<${Sighting} key=${it.id} s=${it} />`)}</ul>

@@ -2,13 +2,14 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
-import { isSetAtRunTime, settingText } from '../lib/limits.js';
+import { withUnits } from '../lib/problems.js';
+import { allowedText, isSetAtRunTime, settingText } from '../lib/settings.js';
 import { asProblem } from '../api/client.js';
 import { machines } from '../state/nodes.js';
 import { node } from '../state/node.js';
 import { hrefOf, route, say } from '../state/page.js';
 import { changeSetting } from '../state/settings.js';
-import { ask, Button, closeDialog, Fact, Field, FormErrorText, withText } from './controls.js';
+import { ask, Button, closeDialog, Fact, Field, FormErrorText, withCode, withText } from './controls.js';
 import { Page, Tabs } from './page.js';
 /** @import { Setting } from '../state/settings.js' */
 /** @import { FormError } from './controls.js' */
@@ -31,7 +32,7 @@ export function targetName(label) {
   if (!label || label === 'all machines') return 'all nodes';
   if (!label.startsWith('id=')) return `nodes with ${visible(label)}`;
   const named = [node.value, ...machines.value ?? []].find((it) => it?.id === label.slice(3));
-  return named ? visible(named.name) : 'a former node';
+  return named ? visible(named.name) : machines.value ? 'a former node' : 'one node';
 }
 
 /** @param {Setting} setting */
@@ -41,10 +42,10 @@ export const isLocal = ({ source }) => source !== 'default' && source !== 'clust
 export const openDescription = (setting) => ask({
   title: setting.name,
   body: html`
-    <p class="setting-help">${setting.help}.</p>
+    <p class="setting-help">${withCode(withUnits(setting.help))}.</p>
     <dl class="facts">
-      <${Fact} name="Default"><code>${setting.default || 'empty'}</code><//>
-      ${setting.allowed && html`<${Fact} name="Allowed values">${setting.allowed}<//>`}
+      <${Fact} name="Default"><code>${settingText(setting, setting.default) || 'empty'}</code><//>
+      ${setting.allowed && html`<${Fact} name="Allowed values">${allowedText(setting)}<//>`}
     </dl>`,
 });
 
@@ -77,7 +78,7 @@ function ChangeForm(props) {
   const reset = () => store(props, label, null).then(() => closeDialog(), (it) => setError(asProblem(it)));
 
   return html`
-    <p class="muted setting-help">${setting.help}</p>
+    <p class="muted setting-help">${withCode(withUnits(setting.help))}</p>
     <${Field} label="Apply to" name="label" value=${label} onChange=${withText(setLabel)}
       options=${labels.map((it) => [it, targetName(it) + (it === own ? ' (this node)' : '')])} />
     ${setting.needs_restart && html`<p class="note">A change takes effect when firnd restarts.</p>`}
@@ -91,7 +92,7 @@ function ChangeForm(props) {
     <${Field} label="Value" name="value" autofocus onInput=${withText(setTyped)}
       value=${typed ?? storedFor(label)?.value ?? setting.next ?? setting.text}
       options=${setting.type === 'bool' ? [['true'], ['false']] : undefined}
-      hint=${`${setting.allowed ? `Must be ${setting.allowed}. ` : ''}Default: ${setting.default || 'empty'}.`} />
+      hint=${`${setting.allowed ? `Must be ${allowedText(setting)}. ` : ''}Default: ${settingText(setting, setting.default) || 'empty'}.`} />
     <${FormErrorText} error=${error} />`;
 }
 

@@ -23,7 +23,7 @@ export const eventTexts = {
   blob_removed: (d) => `${hashOf(d)} removed`,
   blob_state: (d) => `${hashOf(d)} is ${d.state}`,
   transfer: (d) => `${hashOf(d)} ${d.state}` +
-    (d.size ? `, ${percent(d.bytes_done, d.size)} %` : '') +
+    (d.size ? `, ${percent(d.bytes_done, d.size)}%` : '') +
     (d.error ? `: ${reasonOf(d)}` : ''),
   tag({ name, hash }) {
     const hold = holdOf(name);

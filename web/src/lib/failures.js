@@ -1,5 +1,6 @@
 // Failed transfers: why they failed, and whether a failed import still matters.
 import { visible } from './format.js';
+import { withUnits } from './problems.js';
 
 /** @type {Record<string, string>} by the code of a failure */
 const reasons = {
@@ -15,7 +16,7 @@ const longest = 100; // maximum length of a reason
  * @type {(t: Rest.Transfer) => string}
  */
 export function reasonOf({ error, import: origin }) {
-  const text = (!origin && reasons[error?.code ?? '']) || visible(error?.detail).split(';')[0];
+  const text = (!origin && reasons[error?.code ?? '']) || withUnits(visible(error?.detail)).split(';')[0];
   return text.length > longest ? `${text.slice(0, longest)}…` : text || 'no reason was given';
 }
 

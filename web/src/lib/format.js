@@ -69,6 +69,22 @@ export function duration(seconds) {
   return `${Math.floor(s / 86400)} d ${Math.floor((s % 86400) / 3600)} h`;
 }
 
+/** "1 GiB" for "1.00 GiB": a value that somebody has chosen is usually round. @type {(text: string) => string} */
+export const trimmed = (text) => text.replace(/(\.\d*[1-9])0+ |\.0+ /, '$1 ');
+
+/** The length of each unit of time, in milliseconds. @type {Record<string, number>} */
+export const timeUnits = { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1000, ms: 1 };
+
+/** "30 d" or "1 min 30 s". Unlike duration(), it omits nothing. @type {(ms: number) => string} */
+export function exactDuration(ms) {
+  let rest = Math.round(ms);
+  return Object.entries(timeUnits).flatMap(([unit, length]) => {
+    const n = Math.floor(rest / length);
+    rest %= length;
+    return n ? `${n} ${unit}` : [];
+  }).join(' ') || '0 s';
+}
+
 /** @type {(hash: string) => string} */
 export const shortHash = (hash) => `${hash.slice(0, 10)}…${hash.slice(-6)}`;
 
@@ -87,15 +103,15 @@ export function milliseconds(ms) {
 }
 
 /**
- * A share from 0 to 1 in percent. Only 0 itself is shown as 0 %.
+ * A share from 0 to 1 in percent. Only 0 itself is shown as 0%.
  * @type {(value: Maybe) => string}
  */
 export function share(value) {
   if (value == null) return '–';
   const percents = value * 100;
-  if (percents === 0) return '0 %';
-  if (percents < 0.1) return '< 0.1 %';
-  return `${percents < 10 ? percents.toFixed(1) : Math.round(percents)} %`;
+  if (percents === 0) return '0%';
+  if (percents < 0.1) return '< 0.1%';
+  return `${percents < 10 ? percents.toFixed(1) : Math.round(percents)}%`;
 }
 
 /** @type {(bytesPerSecond: Maybe, inBits: boolean) => string} */

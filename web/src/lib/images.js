@@ -90,7 +90,7 @@ export function cellsOf({ items, warning, online = Infinity }, size) {
     if (!hasSource) return ['bad', 'missing'];
     if (it.progress?.error) return ['bad', 'failed', it.progress.error];
     if (it.progress?.state === 'paused') return ['warn', 'paused', 'the transfer is paused on this node'];
-    return ['busy', it.progress?.state === 'running' ? `${done} %` : it.progress?.state ?? 'fetching'];
+    return ['busy', it.progress?.state === 'running' ? `${done}%` : it.progress?.state ?? 'fetching'];
   };
   return items.map((it) => {
     const done = isHolder(it) ? 100 : percent(it.progress?.bytes_done ?? 0, size || 1) ?? 0;

@@ -68,7 +68,7 @@ const scales = {
 };
 
 export const timeHint = 'Enter a duration such as 90 s, 10 min or 2 h.';
-export const rangesHint = 'Enter ranges such as 0-16 MiB, 100-101 MB.';
+export const rangesHint = 'Enter ranges such as 0-16 MiB, 100-101 MiB.';
 
 /**
  * Seconds; 0 for an empty text, null for one that is not a time.

@@ -1,4 +1,5 @@
 // Speed limits and the entries of their weekly schedule as text.
+import { rate, trimmed } from './format.js';
 
 // ---- speeds -----------------------------------------------------------------
 
@@ -12,7 +13,7 @@ const binary = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
 
 const mostSpeed = 2 ** 34; // the maximum of Rate in openapi.yaml
 
-export const speedHint = 'Enter a speed such as 10 MB/s or 80 Mbit/s; ' +
+export const speedHint = 'Enter a speed such as 10 MiB/s or 80 Mbit/s; ' +
   'leave the field empty for no limit.';
 
 /**
@@ -54,17 +55,13 @@ export function speedText(bytes, inBits) {
   return `${bytes / scale} ${unit}/s`;
 }
 
-/** The node reports such a limit as coming from its own state file, without a line. @param {Rest.Setting} setting */
-export const isSetAtRunTime = ({ name, source, where }) =>
-  name.startsWith('limits.') && source === 'file' && Boolean(where?.endsWith('/limits'));
-
-/** The value of a setting for display; a speed limit gets its unit. @param {Rest.Setting} setting */
-export const settingText = ({ name, value, text }) =>
-  (/^limits\..*load$/.test(name) && speedText(Number(value))) || text;
+/** A limit in the units of the measured rates beside it. A field needs speedText(), which is exact.
+ * @type {(bytes: number, inBits?: boolean) => string} */
+export const limitRate = (bytes, inBits = false) => trimmed(rate(bytes, inBits));
 
 /** @type {(bytes: number, inBits?: boolean) => string} */
 export const limitText = (bytes, inBits) =>
-  (bytes ? `at most ${speedText(bytes, inBits)}` : 'without a limit');
+  (bytes ? `at most ${limitRate(bytes, inBits)}` : 'without a limit');
 
 // ---- the schedule -----------------------------------------------------------
 

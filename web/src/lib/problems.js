@@ -1,5 +1,6 @@
 // Turns a problem document into text for people. The `hint` of the document addresses REST
 // clients, so the dashboard has its own advice for each code.
+import { exactDuration, size, trimmed } from './format.js';
 
 const checkDisk = 'Check the node’s disk and log.';
 const checkNode = 'Check that the node is running and reachable.';
@@ -46,6 +47,18 @@ const advice = {
   too_busy: retry,
 };
 
+// The node's messages give a size as "N bytes", as "N of M bytes", or as a bare number after these words.
+const byteCounts = /(?<=^|[ (])(\d{4,})(?: bytes\b|(?= of \d+ bytes))|(?<=(?:space is only|(?:_bytes|_size|Length), which is|(?:_bytes|this path) is) )(\d+)\b(?! ?[KMGT]?i?B| bytes)/g;
+
+/**
+ * A message of the node, with the dashboard's units. Scripts read those messages, so the node keeps their exact numbers.
+ * @type {(text: string) => string}
+ */
+export const withUnits = (text) => text
+  .replace(byteCounts, (_, counted, bare) => trimmed(size(Number(counted ?? bare))))
+  .replace(/(?<=(?:for|after|in|within|by) )(\d+) (ms|s|seconds)\b/g, (_, n, unit) => exactDuration(n * (unit === 'ms' ? 1 : 1000)))
+  .replace(/(?<=[ (]\d+)[KMGT]iB(?=\.?(?:$|[ ),;]))/g, ' $&');
+
 /** Codes whose title alone is too general: the user needs `detail` to correct the input. */
 const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout)_refused|p2p_cannot_start)$/;
 
@@ -56,10 +69,11 @@ const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout
 export function describeProblem({ code, title, detail = '', request_id: id }) {
   if (!code || !title) return { message: detail, hint: '', details: '' };
   const isInline = detail && needsDetail.test(code);
+  const readable = code === 'invalid_request' ? detail : withUnits(detail); // that one quotes the input, or an exact limit
   return {
-    message: (isInline ? `${title}: ${detail}` : title).replace(/[.?]?$/, (end) => end || '.'),
+    message: (isInline ? `${title}: ${readable}` : title).replace(/[.?]?$/, (end) => end || '.'),
     hint: advice[code] ?? '',
-    details: [!isInline && detail, `(${code}, request ${id})`].filter(Boolean).join(' '),
+    details: [(!isInline || readable !== detail) && detail, `(${code}, request ${id})`].filter(Boolean).join(' '),
   };
 }
 

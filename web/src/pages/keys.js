@@ -11,7 +11,7 @@ import {
 import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
 import { confirmDiscard, go, hrefOf, route, say } from '../state/page.js';
-import { Button, Command, confirmLoss, Field, Pager, withText } from '../components/controls.js';
+import { Button, Command, confirmLoss, Field, Pager, withCode, withText } from '../components/controls.js';
 import { KeyList, KeysPage } from '../components/key_list.js';
 import { ValueActions, ValueCard, ValueForm, ValueText } from '../components/key_value.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
@@ -226,7 +226,7 @@ function Content({ state, isLocks }) {
       One node is enough. <a href=${hrefOf('docs')}>Documents</a> work without a cluster.<//><//>`;
   if (data.state === 'waiting')
     return html`<${Card}><${Empty} icon="warn" title="This node has no copy of the keys yet.">
-      ${visible(data.error)}<//><//>`;
+      ${withCode(data.error)}<//><//>`;
   const why = whyNoWrite(data);
   return html`
     ${why && html`<p class="note warn" role="status"><strong>No majority.</strong> Keys and locks

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, duration, exact, percent, size, visible } from '../lib/format.js';
+import { withUnits } from '../lib/problems.js';
 import { storageUsage } from '../lib/verdict.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
@@ -11,7 +12,7 @@ import {
 } from '../state/node.js';
 import { complain, hrefOf, say } from '../state/page.js';
 import { cache, storage, watchCache, watchStorage } from '../state/storage.js';
-import { ask, Button, Copied, CopyButton, Fact, ProblemBox } from '../components/controls.js';
+import { ask, Button, Copied, CopyButton, Fact, ProblemBox, withCode } from '../components/controls.js';
 import { SettingsPage } from '../components/settings.js';
 /** @import { Part as HealthPart } from '../lib/health.js' */
 
@@ -106,7 +107,7 @@ const Part = ({ part }) => html`
   <li class="part" data-name=${part.name}>
     <span class=${`state ${part.state === 'failed' ? 'bad' : 'warn'}`}>
       ${part.state === 'failed' ? 'Failed' : 'Degraded'}</span>
-    <span><strong>${part.name}</strong>: ${visible(part.text)}</span>
+    <span><strong>${part.name}</strong>: ${withCode(withUnits(part.text))}</span>
   </li>`;
 
 function Parts() {
@@ -165,7 +166,7 @@ function HealthCard() {
             <strong class="num">${n.peers.connected}</strong> connected</a>
             <span class="muted"> of ${n.peers.known} known</span></${Fact}>`}
       </dl>
-      ${n.p2p?.error && html`<p class="transfer-error">${visible(n.p2p.error)}</p>`}
+      ${n.p2p?.error && html`<p class="transfer-error">${withCode(n.p2p.error)}</p>`}
       <${Parts} />
       <${NotBound} n=${n} />
       <${NoCluster} n=${n} />
@@ -177,7 +178,7 @@ function HealthCard() {
 
 /** @type {(c: Rest.CacheFigures) => string} */
 const cacheText = ({ hits, misses, evictions }) =>
-  `${count(hits, 'hit')}${hits ? ` (${percent(hits, hits + misses)} %)` : ''}, ${
+  `${count(hits, 'hit')}${hits ? ` (${percent(hits, hits + misses)}%)` : ''}, ${
     count(misses, 'miss', 'misses')}, ${count(evictions, 'eviction')}`;
 
 /** An older node reports only the size. @param {{ bytes: number }} props */

@@ -1,15 +1,16 @@
-// Settings: every value of the node with its source, and the values that the cluster shares.
+// Settings: every value of the node by subject, with its source, and the values that the cluster shares.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
-import { isSetAtRunTime, settingText } from '../lib/limits.js';
+import { withUnits } from '../lib/problems.js';
+import { groupsOf, isSetAtRunTime, settingText, subjectOf, zeroMeaning } from '../lib/settings.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import { watchMachines } from '../state/nodes.js';
 import { node } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { isChanged, isShareable, useSettings } from '../state/settings.js';
-import { Badge, Button, CopyButton, withText } from '../components/controls.js';
+import { Badge, Button, CopyButton, elementsOf, withCode, withText } from '../components/controls.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
 import {
   isLocal, openChange, openDescription, SettingsPage, sourceNames, targetName,
@@ -22,12 +23,13 @@ const appliedMs = 1000; // nodes apply a shared value within this time
 const nameCell = (setting) => html`
   <button type="button" class="link-button" aria-haspopup="dialog"
     onClick=${() => openDescription(setting)}><code>${setting.name}</code></button>
-  <div class="hint setting-help">${setting.help.split(/[.;:] /)[0]}</div>`;
+  <div class="hint setting-help">${withCode(withUnits(setting.help.split(/[.;:] /)[0]))}</div>`;
 
 /** @param {Setting} setting */
 const valueCell = (setting) => html`
-  <code class="wrap">${visible(settingText(setting)) || '–'}</code>
-  ${setting.next != null && html`<div><${Badge} tone="warn">${visible(setting.next) || 'empty'} after a restart<//></div>`}`;
+  <code class="wrap" title=${visible(setting.text)}>${visible(settingText(setting)) || '–'}</code>
+  ${zeroMeaning(setting) && html` <span class="hint">(${zeroMeaning(setting)})</span>`}
+  ${setting.next != null && html`<div><${Badge} tone="warn">${visible(settingText(setting, setting.next)) || 'empty'} after a restart<//></div>`}`;
 
 /** @param {Setting} setting */
 function sourceCell(setting) {
@@ -43,30 +45,32 @@ function sourceCell(setting) {
       <span class="hint wrap">${source === 'cluster' ? `for ${targetName(where)}` : source !== 'flag' && visible(where)}</span>`}
     ${isOverriding && html`${' '}<${Badge} tone="warn">Overrides the shared value<//>`}
     ${shared.filter((it) => !isUsed(it)).map((it) => html`
-      <div class="hint wrap" key=${it.label}><code>${visible(it.value)}</code> for ${targetName(it.label)}</div>`)}`;
+      <div class="hint wrap" key=${it.label}><code>${visible(settingText(setting, it.value))}</code> for ${targetName(it.label)}</div>`)}`;
+}
+
+/** Scrolls to the group at `index`, and moves the focus there. @param {number} index */
+function showGroup(index) {
+  const card = elementsOf(document.body, '.setting-group')[index];
+  card.scrollIntoView();
+  elementsOf(card, 'button')[0].focus({ preventScroll: true });
 }
 
 export function Settings() {
-  const { items, problem, trouble, why, reload } = useSettings();
+  const { items, hasShared, problem, trouble, why, reload } = useSettings();
   const [text, setText] = useState('');
   const [isEditableOnly, setEditableOnly] = useState(false);
-  // After a change, the rows keep their order, so that the row and its focus stay in place.
-  const [pinned, setPinned] = useState(/** @type {string[] | null} */ (null));
+  const [isChangedOnly, setChangedOnly] = useState(false);
   useEffect(watchMachines, []);
-  const changed = items?.filter(isChanged).map((it) => it.name) ?? [];
-  /** @param {Setting} it */
-  const rank = (it) => ((pinned ?? changed).includes(it.name) ? 0 : 2) + (isShareable(it) ? 0 : 1);
   const onChanged = () => {
-    setPinned(pinned ?? changed);
     reload();
     setTimeout(reload, appliedMs);
   };
   const words = text.toLowerCase().split(/\s+/);
-  const found = items?.filter((it) => {
-    const all = `${it.name} ${it.help} ${it.text} ${settingText(it)} ${
+  const groups = items && groupsOf(items.filter((it) => {
+    const all = `${it.name} ${subjectOf(it)} ${it.help} ${it.text} ${settingText(it)} ${
       isSetAtRunTime(it) ? 'this node' : sourceNames[it.source]}`.toLowerCase();
-    return words.every((word) => all.includes(word)) && (!isEditableOnly || isShareable(it));
-  });
+    return words.every((word) => all.includes(word)) && (!isEditableOnly || isShareable(it)) && (!isChangedOnly || isChanged(it));
+  }));
   /** @type {{ title?: string, cell: (setting: Setting) => unknown }[]} */
   const columns = [
     { title: 'Setting', cell: nameCell },
@@ -78,21 +82,29 @@ export function Settings() {
       onClick=${() => openChange({ setting, onChanged })}>Change<//>` },
   ];
   return html`
-    <${SettingsPage} about=${`The values that ${visible(node.value?.name) || 'this node'} uses, and where each comes from.`}>
-      ${trouble && html`<p class="note warn" role="status">The shared settings are not in effect: ${visible(trouble)}.</p>`}
-      <${Card} className="settings" actions=${html`
+    <${SettingsPage} className="settings" about=${`The values that ${visible(node.value?.name) || 'this node'} uses, and where each comes from.`}>
+      ${trouble && html`<p class="note warn" role="status">The shared settings are not in effect: ${withCode(trouble)}.</p>`}
+      <${Card} actions=${html`
         <input class="search" type="search" autocomplete="off" aria-label="Search settings"
           placeholder="Search settings" value=${text} onInput=${withText(setText)} />
+        <label class="check"><input type="checkbox" checked=${isChangedOnly}
+          onChange=${() => setChangedOnly(!isChangedOnly)} />Only changed values${
+            hasShared && items && ` (${items.filter(isChanged).length})`}</label>
         <label class="check"><input type="checkbox" checked=${isEditableOnly}
           onChange=${() => setEditableOnly(!isEditableOnly)} />Only those that can be changed here</label>
         <span class="spring"></span>
-        ${items && html`<span class="muted">${changed.length} of ${items.length} changed</span>`}
         <${CopyButton} text=${curl('GET', routes.config())} what="Curl command" label="curl" />`}>
-        ${(problem || !found) && html`<${Pending} of=${{ problem, reload }} what="the settings" />`}
-        ${found && (found.length ? html`
-          <${Table} label="Settings" columns=${columns} keyOf=${(/** @type {Setting} */ it) => it.name}
-            rows=${found.sort((a, b) => rank(a) - rank(b))} />`
+        ${node.value?.cluster?.state === 'none' && html`<p class="hint">Without a cluster, set a value in the node’s
+          configuration file, environment or flags, and restart firnd.</p>`}
+        ${(problem || !groups) && html`<${Pending} of=${{ problem, reload }} what="the settings" />`}
+        ${groups && (groups.length ? html`
+          <nav class="folders" aria-label="Subjects">${groups.map(({ title }, i) => html`
+            <button type="button" class="tag folder" key=${title} onClick=${() => showGroup(i)}>${title}</button>`)}</nav>`
           : html`<${Empty} icon="search" title="No setting matches." />`)}
       <//>
+      ${groups?.map(({ title, rows }) => html`
+        <${Card} key=${title} title=${title} className="setting-group">
+          <${Table} label=${title} columns=${columns} rows=${rows} keyOf=${(/** @type {Setting} */ it) => it.name} />
+        <//>`)}
     <//>`;
 }

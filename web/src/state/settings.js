@@ -38,6 +38,7 @@ export function useSettings() {
     : login && !login.scopes.includes('admin') ? 'This needs the admin role.' : '';
   return {
     problem: own.problem ?? shared.problem ?? problem,
+    hasShared: Boolean(keys && shared.data), // until then, `items` lack their shared values
     trouble: own.data?.trouble,
     /** @type {Setting[] | undefined} */
     items: own.data?.items.map((it) =>

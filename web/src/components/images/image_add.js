@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { percent, size, visible } from '../../lib/format.js';
 import { isProtected, nextVersion, refOf, wordPattern } from '../../lib/images.js';
+import { withUnits } from '../../lib/problems.js';
 import { isSuperseded } from '../../lib/failures.js';
 import { asProblem, call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -157,7 +158,7 @@ export function useAdditions(images, name = '') {
     })),
     ...imports.map((t) => ({
       ref: visible(t.import?.image), done: t.bytes_done, total: t.size, phase: t.import?.phase ?? t.state,
-      problem: isOver(t) ? { message: `The import failed: ${t.error?.detail}` } : undefined, retry: undefined,
+      problem: isOver(t) ? { message: `The import failed: ${withUnits(t.error?.detail ?? '')}` } : undefined, retry: undefined,
       async stop() {
         if (isOver(t)) dismiss([t.id]);
         else await call('DELETE', routes.transfer(t.id));

@@ -31,7 +31,7 @@ function Savings({ cells }) {
   return wire > 0 && html`
     <dl class="image-savings num">
       <${Fact} name="Transferred">${size(wire)}<//>
-      <${Fact} name="Saved"><strong>${size(saved)} (${Math.floor(100 * saved / (saved + wire))} %)</strong><//>
+      <${Fact} name="Saved"><strong>${size(saved)} (${Math.floor(100 * saved / (saved + wire))}%)</strong><//>
       <${Fact} name="by reuse of other versions">${size(copied)}<//>
       <${Fact} name="by holes">${size(zeros)}<//>
       <${Fact} name="by compression">${size(compression)}<//>

@@ -11,7 +11,7 @@ import { loadNode, node } from '../../state/node.js';
 import { complain, say } from '../../state/page.js';
 import { loadPeers } from '../../state/peers.js';
 import { topologyChanged } from '../../state/topology.js';
-import { ask, Button, Command, Field, FormErrorText, Icon } from '../controls.js';
+import { ask, Button, Command, Field, FormErrorText, Icon, withCode } from '../controls.js';
 import { Card } from '../page.js';
 import { peerName } from '../peer.js';
 
@@ -169,7 +169,7 @@ export function ClusterStart() {
   const reason = node.value?.cluster?.join?.reason;
   const why = node.value?.p2p.state === 'running' ? '' : 'Peer-to-peer networking is off on this node.';
   return html`
-    ${reason && html`<p class="note" role="status">${visible(reason)}</p>`}
+    ${reason && html`<p class="note" role="status">${withCode(reason)}</p>`}
     <div class="cluster-start">
       <${Card} title="Start a new cluster">
         <p class="muted">Make this node the first member, then add other nodes. Members share
