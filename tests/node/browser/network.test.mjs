@@ -441,10 +441,10 @@ test('the network on the page', { skip: missing }, async (t) => {
     await until('the list goes on', async () => (await events.count()) === 5);
     for (const bytes_done of [1, 2, 3])
       it.send('transfer', { id: 'abcdef-1', hash: nodeId(9), state: 'running', size: 4, bytes_done, sources: [] });
-    await events.first().getByText('running, 75 %').waitFor();
+    await events.first().getByText('running, 75%').waitFor();
     assert.equal(await events.count(), 5, 'progress is one event');
     await press(page, 'Clear');
-    await page.waitForSelector('text=No matching events');
+    await page.waitForSelector('text=Waiting for events');
     assertCalm(page);
   });
 

@@ -6,7 +6,7 @@ import { compare, milliseconds, rateOr, share, visible } from '../lib/format.js'
 import { linkLook, nodeName, otherEnd, seenFrom } from '../lib/graph.js';
 import { siteLinks } from '../lib/site_links.js';
 import { units } from '../state/page.js';
-import { links, matches, needle, picture } from '../state/topology.js';
+import { links, matches, needle, picture, topologyProblem } from '../state/topology.js';
 import { SortHead } from './controls.js';
 import { useFew } from './lists.js';
 import { Table } from './page.js';
@@ -164,7 +164,7 @@ export function LinksTable({ onSelect }) {
       <tbody>${rows.slice(0, most).map((it) => html`
         <${LinkRow} key=${it.key} link=${it} at=${at} onSelect=${onSelect} />`)}</tbody>
     </table>
-    ${!rows.length && html`<p class="muted">${text ? 'No matches.'
+    ${!rows.length && html`<p class="muted">${!at ? !topologyProblem.value && 'Loading…' : text ? 'No matches.'
       : 'No nodes are connected yet.'}</p>`}
     ${rows.length > most && html`
       <div class="pager"><button type="button" class="button small"

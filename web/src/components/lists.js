@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import { ago, duration, shortHash, visible } from '../lib/format.js';
 import { timeText } from '../lib/share.js';
 import { machines } from '../state/nodes.js';
-import { now } from '../state/node.js';
+import { node, now } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
 import { withText } from './controls.js';
@@ -44,12 +44,12 @@ export function FilterField({ id, label, text, onText }) {
 
 /** @type {(id: string) => string} */
 export const nodeName = (id) =>
-  visible(machines.value?.find((it) => it.id === id)?.name || nameOf(id)) || shortHash(id);
+  visible([node.value, ...machines.value ?? []].find((it) => it?.id === id)?.name || nameOf(id)) || shortHash(id);
 
 /** @typedef {{ node: string, node_name: string | null }} OnNode */
 
 /** @param {OnNode} it */
-export const nodeNameOf = (it) => visible(it.node_name) || shortHash(it.node);
+export const nodeNameOf = (it) => visible(it.node_name) || nodeName(it.node);
 
 /** @param {OnNode} it */
 export const NodeLink = (it) => html`<a href=${hrefOf('nodes', it.node)}>${nodeNameOf(it)}</a>`;
@@ -57,7 +57,7 @@ export const NodeLink = (it) => html`<a href=${hrefOf('nodes', it.node)}>${nodeN
 /** How recent the shipped lines of a node are, and who holds them. @param {{ of: Rest.Shipped }} props */
 export function ShippedText({ of }) {
   /** @param {{ id: string, name: string | null }} it */
-  const named = (it) => visible(it.name) || shortHash(it.id);
+  const named = (it) => visible(it.name) || nodeName(it.id);
   return of.last_line ? html`The last line that <strong>${named(of)}</strong> shipped is from${' '}
     ${timeText(of.last_line)} (${ago(of.last_line, now.value)}). Log holders: ${of.holders.map(named).join(', ')}.`
     : html`No online node holds lines of <strong>${named(of)}</strong>. It may not have shipped any.`;

@@ -4,8 +4,10 @@ import { html } from 'htm/preact';
 import { count, exact, numberText, rate, size } from '../lib/format.js';
 import { nodeCounts, storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
+import { whyNot } from '../state/login.js';
 import { expected } from '../state/nodes.js';
 import { isOlderNode, node } from '../state/node.js';
+import { canCountNodes } from '../state/node_rows.js';
 import { hrefOf, units } from '../state/page.js';
 import { storage } from '../state/storage.js';
 import { nodes } from '../state/topology.js';
@@ -28,19 +30,18 @@ const Tile = ({ name, page, icon, figure, unit, children }) => html`
   </section>`;
 
 function NodesTile() {
-  const all = expected.value;
   const hasNoCluster = node.value?.cluster?.state === 'none';
-  const { online, total, sites } = nodeCounts(all ?? [], hasNoCluster ? nodes.value : []);
+  const { online, total, sites } = nodeCounts(expected.value ?? [], hasNoCluster ? nodes.value : []);
   return html`
     <${Tile} name="Nodes" page="nodes" icon="nodes" unit="online"
-      figure=${all && !lostAt.value ? `${online} of ${total}` : null}>
+      figure=${canCountNodes.value && !lostAt.value ? `${online} of ${total}` : null}>
       ${total === 1 ? 'No other nodes' : hasNoCluster ? 'No cluster' : sites ? count(sites, 'site') : 'No site labels'}</${Tile}>`;
 }
 
 /** @param {{ images: { items: Rest.Image[], total: number } | null }} props */
 const ImagesTile = ({ images }) => html`
   <${Tile} name="Images" page="images" icon="images"
-    figure=${images && numberText(new Set(images.items.map((it) => it.name)).size)}>
+    figure=${!images || whyNot('images:read') ? null : numberText(new Set(images.items.map((it) => it.name)).size)}>
     ${count(images?.total ?? 0, 'version')}</${Tile}>`;
 
 /** @param {{ total?: Rest.FileTotal, isOlder: boolean }} props */

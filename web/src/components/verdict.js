@@ -4,15 +4,17 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../lib/format.js';
 import { isOffline } from '../lib/graph.js';
+import { withUnits } from '../lib/problems.js';
 import { headingOf, linkOf, summaryOf } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { onEvents } from '../state/loading.js';
 import { expected } from '../state/nodes.js';
 import { healthChanged, node, nodeProblem, switchP2p, verdict, watchVerdict } from '../state/node.js';
+import { canCountNodes } from '../state/node_rows.js';
 import { storage } from '../state/storage.js';
 import { nodes } from '../state/topology.js';
 import { transfers } from '../state/transfers.js';
-import { Button, Command, Icon } from './controls.js';
+import { Button, Command, Icon, withCode } from './controls.js';
 
 const mostTexts = 3; // of one problem
 const mostOpen = 2; // of more problems, only the first shows its remedy at once
@@ -35,12 +37,13 @@ export function Verdict() {
       <strong>Needs attention:</strong> ${count(problems.length, 'problem')}</span>`;
   if (lostAt.value || nodeProblem.value || (state && state !== 'healthy' && state !== 'no_findings'))
     return html`<span class="verdict">Status unknown${reason && `: ${visible(reason)}`}</span>`;
-  if (!state || !node.value || !expected.value) return 'Loading…';
-  const summary = summaryOf(
-    { node: node.value, machines: expected.value, transfers: transfers.value, storage: storage.value }, nodes.value);
+  if (!state || !node.value) return 'Loading…';
+  const machines = canCountNodes.value ? expected.value : null;
+  const summary = summaryOf({ node: node.value, machines, transfers: transfers.value, storage: storage.value }, nodes.value);
+  const colon = summary && ':';
   return state === 'healthy'
-    ? html`<span class="verdict" data-tone="good"><${Icon} name="check" /><strong>Healthy:</strong> ${summary}</span>`
-    : html`<span class="verdict"><strong>No findings:</strong> ${summary}</span>`;
+    ? html`<span class="verdict" data-tone="good"><${Icon} name="check" /><strong>Healthy${colon}</strong> ${summary}</span>`
+    : html`<span class="verdict"><strong>No findings${colon}</strong> ${summary}</span>`;
 }
 
 /** @param {{ problem: Rest.VerdictEntry, isOpen: boolean }} props */
@@ -50,8 +53,8 @@ function ProblemRow({ problem, isOpen }) {
     <li class="issue">
       <details open=${isOpen}>
         <summary><h2 data-tone=${toneOf(problem)}><${Icon} name="warn" />${headingOf(problem)}</h2></summary>
-        ${problem.texts.slice(0, mostTexts).map((it) => html`<p>${visible(it)}</p>`)}
-        <p class="muted">${problem.remedy}</p>
+        ${problem.texts.slice(0, mostTexts).map((it) => html`<p>${withCode(withUnits(it))}</p>`)}
+        <p class="muted">${withCode(problem.remedy)}</p>
         ${problem.command && html`<${Command} text=${problem.command} />`}
       </details>
       <div class="action-row">
@@ -78,5 +81,5 @@ export function ProblemList({ shownHalts = [] }) {
 export function Notices() {
   const notices = currentVerdict()?.notices ?? [];
   return notices.length > 0 && html`<details class="card"><summary>${count(notices.length, 'notice')}</summary>
-    ${notices.map((it) => html`<p>${headingOf(it)} <span class="muted">${it.remedy}</span></p>`)}</details>`;
+    ${notices.map((it) => html`<p>${headingOf(it)} <span class="muted">${withCode(it.remedy)}</span></p>`)}</details>`;
 }

@@ -1,8 +1,8 @@
 // Events of the node, newest first.
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { eventTexts, eventTypes } from '../lib/event_texts.js';
-import { clock, shortHash, visible } from '../lib/format.js';
+import { clock, visible } from '../lib/format.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
@@ -11,14 +11,15 @@ import {
 import { onEvents } from '../state/loading.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, watchPeers } from '../state/peers.js';
-import { Button, CopyButton, withText } from '../components/controls.js';
+import { Button, CopyButton, withCode, withText } from '../components/controls.js';
+import { nodeName } from '../components/lists.js';
 import { Card, Empty, Page } from '../components/page.js';
 
 /** @import { LoggedEvent } from '../state/events.js' */
 
 /** Other events may name a peer that the node has forgotten. @type {(id: string) => string} */
 const peerName = (id) => visible(nameOf(id) ||
-  eventLog.value.find(({ data }) => data.id === id && data.name)?.data.name) || shortHash(id);
+  eventLog.value.find(({ data }) => data.id === id && data.name)?.data.name) || nodeName(id);
 
 /** @type {(e: LoggedEvent) => string} */
 const textOf = ({ type, data }) =>
@@ -29,27 +30,34 @@ const isBad = (e) =>
   ['reset', 'task_error', 'refusal'].includes(e.type) || e.data.state === 'failed' ||
   ['failed', 'too_few', 'offline'].includes(e.data.news);
 
+/** Its text names a file or tag, whose backticks are no markup. @type {(e: LoggedEvent) => boolean} */
+const isAboutContent = (e) => /^(blob|tag|transfer)/.test(e.type);
+
 /** @param {{ e: LoggedEvent }} props */
 const EventRow = ({ e }) => html`
   <li class="event" data-type=${e.type}>
     <span class="num muted">${e.at ? clock(e.at) : 'earlier'}</span>
     <span class=${`state ${isBad(e) ? 'bad' : ''}`}>${e.type}</span>
-    <details><summary>${visible(textOf(e))}</summary>
+    <details><summary>${(isAboutContent(e) ? visible : withCode)(textOf(e))}</summary>
       <pre>${e.id ? `id ${e.id}\n` : ''}${JSON.stringify(e.data, null, 2)}</pre>
     </details>
   </li>`;
 
-const EventList = () => (shownEvents.value.length
+/** An empty log claims nothing, because the earlier events may have failed to load. @param {{ isLoading: boolean }} props */
+const EventList = ({ isLoading }) => (shownEvents.value.length
   ? html`<ol class="events" aria-label="Events, newest first">
       ${shownEvents.value.map((e) => html`<${EventRow} key=${e.n} e=${e} />`)}</ol>`
-  : html`<${Empty} icon="logs" title="No matching events yet.">New events appear automatically.</${Empty}>`);
+  : isLoading ? html`<p class="muted">Loading…</p>`
+  : html`<${Empty} icon="logs" title=${eventLog.value.length ? 'No matching events yet.' : 'Waiting for events.'}>
+      New events appear automatically.</${Empty}>`);
 
 const curlLine = () => curl('GET', routes.events({ types: typeFilter.value }), { isStream: true });
 
 export function Events() {
   useEffect(watchPeers, []);
+  const [isLoading, setLoading] = useState(true);
   useEffect(() => {
-    loadEarlier();
+    loadEarlier().then(() => setLoading(false));
     return onEvents([], loadEarlier);
   }, []);
   return html`
@@ -68,7 +76,7 @@ export function Events() {
           onChange=${() => { showsSystem.value = !showsSystem.value; }} />Show system documents</label>
         <span class="spring"></span>
         <${CopyButton} text=${curlLine()} what="Curl command" label="curl" />`}>
-        <${EventList} />
+        <${EventList} isLoading=${isLoading} />
       </${Card}>
     </${Page}>`;
 }

@@ -181,7 +181,7 @@ export function Log() {
         ${shipped.map((it) => html`<p class="hint" key=${it.id}><${ShippedText} of=${it} /></p>`)}
         ${wanted.some((it) => it.id === node.value?.id) && html`<${Shipping} />`}
         ${reader.lines.length ? lines
-          : isLoading ? html`<p class="muted">Loading…</p>` : html`
+          : isLoading ? html`<p class="muted">Loading…</p>` : failed.length < asked.length && html`
           <${Empty} icon="logs" title="No lines match.">${online.length ? html`A node logs every request, with its id, only
             while its setting <code>log.level</code> is <code>debug</code>.`
             : html`A node ships only the lines from its setting <code>log.ship_level</code> upwards.`}<//>`}

@@ -7,11 +7,11 @@ import { curl } from '../state/curl.js';
 import { whyNot } from '../state/login.js';
 import { hasMemberList, machines } from '../state/nodes.js';
 import { node, watchNode } from '../state/node.js';
-import { clusterState, drainPoll, rows } from '../state/node_rows.js';
+import { clusterState, drainPoll, hasAllRows, rows } from '../state/node_rows.js';
 import { complain, hrefOf, route } from '../state/page.js';
 import { loadPeers, peers, peersProblem, watchDiscovery, watchPeers } from '../state/peers.js';
 import { nodesHref, selectNode } from '../state/subject.js';
-import { links, needle, search, watchTopology } from '../state/topology.js';
+import { links, needle, picture, search, watchTopology } from '../state/topology.js';
 import { Button, CopyButton, ProblemBox, withText } from '../components/controls.js';
 import { DiscoveryList } from '../components/discovery.js';
 import { LinksTable, SiteLinks } from '../components/links_table.js';
@@ -27,6 +27,9 @@ function Discovery() {
   useEffect(watchDiscovery, []);
   return html`<${DiscoveryList} />`;
 }
+
+/** @param {unknown[]} list */
+const countOf = (list) => (hasAllRows.value ? list.length : undefined);
 
 /** A cluster with a member list keeps non-members in a table of their own. */
 function Tables() {
@@ -45,9 +48,9 @@ function Tables() {
     <section class="card nodes-card" aria-label="Tables">
       <div class="nodes-tools">
         <${Tabs} label="Tables" current=${nodesHref(tab)} tabs=${[
-          { title: hasList ? 'Members' : 'All', href: nodesHref(), count: main.length },
-          ...hasList ? [{ title: 'Other peers', href: nodesHref('peers'), count: others.length }] : [],
-          { title: 'Links', href: nodesHref('links'), count: links.value.length },
+          { title: hasList ? 'Members' : 'All', href: nodesHref(), count: countOf(main) },
+          ...hasList ? [{ title: 'Other peers', href: nodesHref('peers'), count: countOf(others) }] : [],
+          { title: 'Links', href: nodesHref('links'), count: picture.value ? links.value.length : undefined },
           { title: 'Discovery', href: nodesHref('discovery') }]} />
         ${tab !== 'discovery' && html`
           <input id="topology-search" class="search" type="search" autocomplete="off" aria-label="Search nodes"
@@ -59,9 +62,10 @@ function Tables() {
       </div>
       ${isNodes && peersProblem.value && html`
         <${ProblemBox} problem=${peersProblem.value} doing="Loading the nodes" onRetry=${loadPeers} />`}
+      ${isNodes && !peers.value && !peersProblem.value && html`<p class="muted">Loading…</p>`}
       ${isNodes && shown.length > 0 && html`<${MachinesTable} rows=${shown} />`}
       ${isNodes && (tab || !hasList) && html`
-        ${peers.value && shown.every((row) => row.isOwn) && html`<p class="muted">${
+        ${hasAllRows.value && shown.every((row) => row.isOwn) && html`<p class="muted">${
           tab ? 'This node knows no peers outside its cluster.' : 'No other nodes are known yet.'}</p>`}
         <${PeerForm} />`}
       ${tab === 'links' && html`<${SiteLinks} /><${LinksTable} onSelect=${selectNode} />`}
@@ -75,7 +79,7 @@ function summary() {
   if (clusterState.value === 'none') return 'This node is not in a cluster.';
   if (clusterState.value === 'removed')
     return `This node was removed from the cluster ${visible(node.value?.cluster?.name)}. It needs a new invitation to rejoin.`;
-  return members.length > 0 && `${`Cluster ${visible(node.value?.cluster?.name)}`.trim()}: ${
+  return hasAllRows.value && members.length > 0 && `${`Cluster ${visible(node.value?.cluster?.name)}`.trim()}: ${
     count(members.length, 'node')}, ${offline ? `${offline} offline` : members.length > 1 ? 'all online' : 'online'}`;
 }
 

@@ -127,6 +127,12 @@ function newRow(id, member, peer) {
   return { ...row, marks: marksOf({ ...row, isFull, isStalled }, peer?.kind === 'iroh' ? '' : newest.value) };
 }
 
+/** The lists behind `rows` have loaded, so the rows may be counted. */
+export const hasAllRows = computed(() => Boolean(node.value && machines.value && peers.value));
+
+/** The lists behind nodeCounts() have loaded. Without a cluster, only the topology has the other nodes. */
+export const canCountNodes = computed(() => hasAllRows.value && (clusterState.value !== 'none' || picture.value > 0));
+
 /** This node, the members and the peers. */
 export const rows = computed(() => {
   void picture.value; // `graph` changes in place
