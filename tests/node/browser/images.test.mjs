@@ -133,7 +133,7 @@ test('the page Images', { skip: missing }, async (t) => {
     await press('Change placement');
     await dialog.getByLabel('Placement').selectOption('all');
     await confirm('Save');
-    await cell(/barn [1-9]\d? %/).waitFor();
+    await cell(/barn [1-9]\d?%/).waitFor();
     await page.getByText('1 of 2, 1 fetching').waitFor();
     await assertAccessible(page);
     await barn.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });

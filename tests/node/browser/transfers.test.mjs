@@ -115,6 +115,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
   };
   const openTransfers = async (tt, it, options) => {
     const page = await open(tt, it, 'Transfers', options);
+    await page.locator('.transfers-page').waitFor(); // Overview has the same rows and form
     await row(page, 9).waitFor();
     return page;
   };
@@ -450,7 +451,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const page = await open(tt, it, 'Limits and schedule');
     await page.locator('.limits-now').waitFor();
     assert.match(await page.locator('.limits-now').innerText(),
-      /sends at most 1 MB\/s and receives without a limit, according to the schedule/);
+      /sends at most 976 KiB\/s and receives without a limit, according to the schedule/);
     assert.equal(await page.getByLabel('Node total, sending').inputValue(), '10 MB/s');
     assert.equal(await page.getByLabel('Priority low, receiving').inputValue(), '1 MiB/s');
     assert.ok(await page.getByRole('button', { name: 'Save' }).isDisabled());
@@ -483,7 +484,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     it.limits.now.upload_bytes_per_s = 10_000_000;
     await until('it is read again', () => it.count('GET /api/v1/limits') > before);
     await until('it is shown', async () =>
-      /at most 10 MB\/s/.test(await page.locator('.limits-now').innerText()));
+      /at most 9\.53 MiB\/s/.test(await page.locator('.limits-now').innerText()));
     assert.equal(await page.getByLabel('Per remote node, receiving').inputValue(), '3 MB/s');
   });
 
@@ -508,7 +509,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const entries = page.locator('.schedule-entry');
     await entries.first().waitFor();
     assert.match(await entries.nth(0).innerText(),
-      /Mon to Fri, 08:00 to 18:00 sends at most 1 MB\/s, receives without a limit/);
+      /Mon to Fri, 08:00 to 18:00 sends at most 976 KiB\/s, receives without a limit/);
     assert.match(await entries.nth(1).innerText(),
       /Sat and Sun, 22:00 to 06:00 of the next day/);
     const form = page.getByRole('form', { name: 'New entry' });
