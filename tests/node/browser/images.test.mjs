@@ -316,7 +316,7 @@ test('the page Images', { skip: missing }, async (t) => {
     await attic.api('PATCH', '/limits', { json: { download_bytes_per_s: 20_000 } });
     await barn.api('PUT', '/images/web/1', { body: randomBytes(4 * MIB) });
     await barn.api('PUT', '/images/web/1/placement', { json: { replicas: 'all' } });
-    await page.locator('.transfer-line', { hasText: /^web:1\s*[1-9]\d? %/ }).waitFor();
+    await page.locator('.transfer-line', { hasText: /^web:1\s*[1-9]\d?%/ }).waitFor();
   });
 
   await t.test('a version shows its parents, its users by node, and the space that deleting frees', async () => {

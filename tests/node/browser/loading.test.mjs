@@ -49,8 +49,8 @@ async function openHeld(context, url) {
   return { page, held };
 }
 
-/** Without the time that some requests carry. */
-const keyOf = (route) => route.request().url().replace(/=\d{13}\b/, '');
+/** Without the time that some requests carry. The map reads the topology first without its flows, and must get the same figures. */
+const keyOf = (route) => route.request().url().replace(/=\d{13}\b|\?flows=false/, '');
 
 /** Returns a handler that gives each URL its first response again, so that background work changes no figure. */
 function frozenNode() {

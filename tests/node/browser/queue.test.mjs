@@ -68,7 +68,7 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
 
   await t.test('a pause makes room, and its bytes are kept', async () => {
     await row(first).locator('.fold-button').click();
-    await row(first).locator(`[data-peer="${a.id}"]`, { hasText: '100 %' }).waitFor();
+    await row(first).locator(`[data-peer="${a.id}"]`, { hasText: '100%' }).waitFor();
     await row(first).getByRole('button', { name: /^Pause/ }).click();
     await inState(first, 'paused');
     await inState(third, 'running');

@@ -146,7 +146,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const shown = async (n) => [await row(page, n).locator('.progress-cell').innerText(),
       await row(page, n).locator('progress').getAttribute('value'), ...await row(page, n).locator('.sub').allInnerTexts()];
     assert.deepEqual(await Promise.all([9, 8, 7, 6].map(shown)), [
-      ['33 %', '33', '4 of 12 files'], ['4.00 MiB', null, '0 of 2 files'], ['4.00 MiB', null], ['50 %', '50']]);
+      ['33%', '33', '4 of 12 files'], ['4.00 MiB', null, '0 of 2 files'], ['4.00 MiB', null], ['50%', '50']]);
     await assertAccessible(page);
 
     await it.listening();
@@ -164,11 +164,11 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     assert.deepEqual(await ids(page, 'running'), [9]);
     assert.deepEqual(await ids(page, 'queued'), [8, 7, 6]);
     assert.deepEqual(await ids(page, 'paused'), [5]);
-    assert.match(await row(page, 9).innerText(), /50 %\s+1\.00 GiB\s+25\.0 MiB\/s\s+20 s left/);
+    assert.match(await row(page, 9).innerText(), /50%\s+1\.00 GiB\s+25\.0 MiB\/s\s+20 s left/);
     assert.match(await row(page, 8).innerText(), /position 1/);
     for (const n of [9, 6, 5]) await unfold(page, n);
     assert.match(await row(page, 9).innerText(),
-      /512 MiB of 1\.00 GiB · 25\.0 MiB\/s · 20 s left · .*at most 50 MB\/s/);
+      /512 MiB of 1\.00 GiB · 25\.0 MiB\/s · 20 s left · .*at most 47\.6 MiB\/s/);
     assert.match(await row(page, 6).innerText(), /no peer was reached[\s\S]*2 attempts, retrying in 50 s/);
     assert.match(await row(page, 5).innerText(), /deadline in 2 h 0 min/);
     assert.equal(await row(page, 9).getByLabel('Priority of images/base').inputValue(), 'high');
@@ -236,16 +236,16 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await unfold(page, 9);
     const of = (n) => row(page, 9).locator(`[data-peer="${nodeId(n)}"]`);
     await of(1).getByText('cellar-1').waitFor();
-    assert.match(await of(1).innerText(), /Sending\s+300 MiB\s+60 %\s+15\.0 MiB\/s/);
+    assert.match(await of(1).innerText(), /Sending\s+300 MiB\s+60%\s+15\.0 MiB\/s/);
     assert.equal(await of(1).getByRole('progressbar').getAttribute('value'), '60');
-    assert.match(await of(3).innerText(), /Dropped\s+50\.0 MiB\s+10 %\s+sent wrong bytes/);
+    assert.match(await of(3).innerText(), /Dropped\s+50\.0 MiB\s+10%\s+sent wrong bytes/);
     assert.match(await of(4).innerText(), /Dropped\s+0 B[\s\S]*nothing came for 10 s/);
     await tab(page, /Failed/);
     await unfold(page, 3);
     assert.match(await row(page, 3).innerText(), /no peer has it[\s\S]*does not have it/);
     await tab(page, /Done/);
     await unfold(page, 4);
-    assert.match(await row(page, 4).innerText(), /60\.0 MiB\s+75 %[\s\S]*20\.0 MiB\s+25 %/);
+    assert.match(await row(page, 4).innerText(), /60\.0 MiB\s+75%[\s\S]*20\.0 MiB\s+25%/);
     assertCalm(page);
   });
 
@@ -354,9 +354,9 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
   await t.test('transfers: a replica and a rollout of one image are one download, and are paused together', async (tt) => {
     const it = await fake(tt);
     const same = { hash: hashOf(1), state: 'running', size: 100, bytes_done: 40, request_id: null };
-    it.transfers = [transfer(4, { ...same, request_id: 'r-1' }), transfer(3, same), transfer(2, { ...same, bytes_fetched: 40 })];
+    it.transfers = [transfer(9, { ...same, request_id: 'r-1' }), transfer(3, same), transfer(2, { ...same, bytes_fetched: 40 })];
     const page = await openTransfers(tt, it);
-    assert.deepEqual(await ids(page, 'running'), [4, 2], 'the request of a user keeps its row');
+    assert.deepEqual(await ids(page, 'running'), [9, 2], 'the request of a user keeps its row');
     await row(page, 2).getByRole('button', { name: /^Pause/ }).click();
     await until('both are paused', () => it.transfers.map(({ state }) => state).join() === 'running,paused,paused');
   });
@@ -385,7 +385,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     it.send({ ...running, bytes_done: 2 ** 20, bytes_fetched: 2 ** 20 });
     it.send({ ...queued, state: 'cancelled', ended: new Date().toISOString() });
     await until('the events are there', async () => !(await ids(page, 'queued')).includes(8));
-    assert.match(await row(page, 9).innerText(), /50 %/);
+    assert.match(await row(page, 9).innerText(), /50%/);
   });
 
   await t.test('transfers: one at work is found however long the list', async (tt) => {

@@ -1,6 +1,6 @@
 // The card of a rollout with its actions, and the list of the rules of images.
 import { html } from 'htm/preact';
-import { duration, visible } from '../lib/format.js';
+import { duration } from '../lib/format.js';
 import { parseLabels } from '../lib/input.js';
 import { bytesOf, pollMs, progressText, rolloutName, rolloutTones, stateOf, summaryOf, yieldText } from '../lib/rollouts.js';
 import { call } from '../api/client.js';
@@ -9,7 +9,7 @@ import { edit } from '../state/lists.js';
 import { useLoad } from '../state/loading.js';
 import { hrefOf } from '../state/page.js';
 import { readRules, rolloutEvents } from '../state/rollouts.js';
-import { ask, Badge, Bar, Button, confirmLoss, Field, Menu } from './controls.js';
+import { ask, Badge, Bar, Button, confirmLoss, Field, Menu, withCode } from './controls.js';
 import { endPreload, pairsOf, rollBack } from './images/image_actions.js';
 import { word } from './images/image_add.js';
 import { Card, Pending, Table } from './page.js';
@@ -121,8 +121,7 @@ export function RolloutCard({ of, onRollBack, why, isBrief }) {
       <p class=${`wrap ${of.state === 'running' && hasProgress ? 'hint' : ''}`}>${summaryOf(of)} ${yieldText(of)}
         ${!isBrief && of.preloading && ' The channel has not moved yet.'}
         ${channel && !isBrief && html` <span class="muted">Targets: ${targetsText(of)}.</span>`}</p>
-      ${of.warnings?.map((it) => html`<p class="note warn">${
-        visible(it.text).split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}</p>`)}
+      ${of.warnings?.map((it) => html`<p class="note warn">${withCode(it.text)}</p>`)}
       ${!of.cut_off && html`<${isBrief ? HostCounts : Release} of=${of} />`}
       ${isBrief && actions}
     <//>`;

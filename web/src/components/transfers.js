@@ -4,7 +4,8 @@ import { html } from 'htm/preact';
 import {
   ago, count, duration, exact, percent, rate, shortHash, size, visible,
 } from '../lib/format.js';
-import { parseSpeed, speedHint, speedText } from '../lib/limits.js';
+import { limitRate, parseSpeed, speedHint, speedText } from '../lib/limits.js';
+import { withUnits } from '../lib/problems.js';
 import { holdOf, titleOf } from '../lib/names.js';
 import { doneOf, filesText, percentDone, totalOf } from '../lib/progress.js';
 import { reasonOf } from '../lib/failures.js';
@@ -109,7 +110,7 @@ async function limitSpeed(t) {
   if (cap == null) 
     complain({ message: `“${form.cap}” is not a speed.`, hint: speedHint }, 'Limiting the transfer');
   else if (await changeTransfer(t, { max_bps: cap }, 'Limiting the transfer'))
-    say(cap ? `${titleOf(t)}: at most ${speedText(cap)}`
+    say(cap ? `${titleOf(t)}: at most ${limitRate(cap)}`
       : `${titleOf(t)}: limit removed`);
 }
 
@@ -229,9 +230,9 @@ function Source({ source: s, all }) {
       <span class=${`state ${sourceTones[s.state] ?? ''}`}>${sourceWords[s.state] ?? s.state}</span>
       <span class="num source-bytes" title=${exact(s.bytes)}>${size(s.bytes)}</span>
       <span class="source-share"><${Bar} percent=${part}
-        label=${`Share of ${name}`} /><span class="num">${part} %</span></span>
+        label=${`Share of ${name}`} /><span class="num">${part}%</span></span>
       <span class="num source-rate">${isMoving ? rate(s.rate_bps, units.value === 'bits') : ''}</span>
-      ${s.error && html`<span class="source-error">${withNames(s.error.detail)}</span>`}
+      ${s.error && html`<span class="source-error">${withNames(withUnits(s.error.detail))}</span>`}
     </li>`;
 }
 
@@ -306,7 +307,7 @@ function terms(t) {
   if (t.state === 'completed' && !t.bytes_fetched && !t.bytes_copied) parts.push('already on this node');
   if (isOver(t)) return parts.join(' · ');
   if (t.requests > 0) parts.push(`${count(t.requests, 'request')} in flight`);
-  if (t.max_bps) parts.push(`at most ${speedText(t.max_bps, units.value === 'bits')}`);
+  if (t.max_bps) parts.push(`at most ${limitRate(t.max_bps, units.value === 'bits')}`);
   if (t.deadline) {
     const s = (Date.parse(t.deadline) - now.value) / 1000;
     parts.push(s > 0 ? `deadline in ${duration(s)}` : 'deadline passed');
@@ -329,7 +330,7 @@ const Progress = ({ t }) => {
       <${Bar} percent=${done} label=${`Progress of ${titleOf(t)}`}
         tone=${t.state === 'running' ? '' : 'idle'} />
       <span class="num">${t.state !== 'running' ? transferWords[t.state]
-        : done == null ? size(t.bytes_done) : `${done} %`}</span>
+        : done == null ? size(t.bytes_done) : `${done}%`}</span>
     </span>`;
 };
 
@@ -396,7 +397,7 @@ function TransferRows({ transfer: t }) {
       </tr>
       ${t.bottleneck && html`<tr class="trouble"><td colspan="6"><${Cause} t=${t} /></td></tr>`}
       ${t.error && html`<tr class="trouble"><td colspan="6">
-        <span class="transfer-error">${isOpen || t.import ? withNames(t.error.detail) : reasonOf(t)}</span></td></tr>`}
+        <span class="transfer-error">${isOpen || t.import ? withNames(withUnits(t.error.detail)) : reasonOf(t)}</span></td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
     </tbody>`;
 }

@@ -54,7 +54,7 @@ function Happened({ files, images, configs, halted }) {
           <li key=${it.key} class=${it.tone}>
             <span class="happened-text"><a href=${it.href}>${it.who}</a> ${it.text}</span>
             <span class="muted">${it.at ? ago(new Date(it.at).toISOString(), now.value) : 'earlier'}</span></li>`)}</ol>`
-        : html`<p class="muted">${earlier && 'No events yet. '}Transfers, new files and node connections appear here.</p>`}
+        : html`<p class="muted">Transfers, new files and node connections appear here.</p>`}
     </${Card}>`;
 }
 

@@ -107,7 +107,7 @@ function TransfersCard() {
       </div>
       <${TransferForm} isBare />
       <${Tabs} label="Transfers shown" current=${hrefOf('transfers', tab.part)} tabs=${tabs.map((it) => (
-        { title: it.title, href: hrefOf('transfers', it.part), count: inState(it.states).length }))} />
+        { title: it.title, href: hrefOf('transfers', it.part), count: transfers.value ? inState(it.states).length : undefined }))} />
       ${!transfers.value ? html`<${NoTransferList} />`
         : !transfers.value.length ? html`<${NoTransfers} />`
           : list.length ? html`<${TransferTable} key=${tab.part} list=${list} />`
