@@ -16,6 +16,8 @@ const signs = {
   offline: 'M-5-5 5 5M5-5-5 5', complete: 'M-6 0-2 4.5 6-4.5', used: 'M-3-5 5 0-3 5Z', waiting: 'M-3-5V5M3-5V5', problem: 'M0-6V1M0 5.5V6',
 };
 
+const machine = 'M-6-6H6v5H-6ZM-6 1H6v5H-6ZM-3.5-3.5h.1M-3.5 3.5h.1'; // for a disc that would otherwise be blank
+
 /** @type {(node: Look) => string | undefined} */
 const signOf = ({ kind, tone }) => signs[tone && kind !== 'offline' ? 'problem' : kind];
 
@@ -31,7 +33,8 @@ function disc(node, radius) {
     <circle class="map-done" r=${radius - ring / 2} stroke-width=${ring} pathLength="100" stroke-dasharray=${`${node.done} 100`} transform="rotate(-90)" />
     ${node.role === 'member' && html`<circle class="map-core" r=${radius - 1.35 * ring} />`}
     ${sign ? html`<path class="map-sign" d=${sign} transform=${`scale(${Math.min(1.2, radius / 17)})`} />`
-      : node.kind === 'arriving' && radius > 12 && html`<text font-size=${radius < 20 ? 10 : 12}>${node.done ? `${node.done}%` : '…'}</text>`}`;
+      : radius > 12 && (node.kind === 'arriving' ? html`<text font-size=${radius < 20 ? 10 : 12}>${node.done ? `${node.done}%` : '…'}</text>`
+        : html`<path class="map-sign thin" d=${machine} transform=${`scale(${radius / 18})`} />`)}`;
 }
 
 const leastDisk = 15; // percent; a row of shorter bars would look like a dashed link
