@@ -1363,9 +1363,31 @@ paths:
         One item for each file or folder, with its name and the total size of its files. The list
         omits the files inside folders, document values, and cached blobs without a name or tag,
         unless a client has downloaded them with `fetch=peers`.
+
+        An item is *current* if one of its names or tags resolves to it on this node, as the first
+        match of `resolve` does. An item without a file name, such as a collection of several files,
+        is also current if it is the newest one with its `name`, and no file name or tag equals that.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
+        - name: versions
+          in: query
+          description: |
+            Adds `current` to each item, and shows a current item under a name that resolves to it.
+            Identical files remain one item. Versions up to 0.8.0 refuse this parameter and `name`.
+
+            | Value | Items |
+            |---|---|
+            | `all` | all items |
+            | `current` | only the current items, so that each name appears once |
+            | `shadowed` | the newest file of each name whose tag is older and names other content; `name` is that tag. Cannot be combined with `q` |
+          schema: {type: string, enum: [all, current, shadowed]}
+        - name: name
+          in: query
+          description: |
+            Only the versions of this file name or tag, compared byte by byte. `name` and `current`
+            of each item then refer to it. Cannot be combined with `q` or `versions=shadowed`.
+          schema: {type: string, minLength: 1, maxLength: 255}
         - name: q
           in: query
           description: |
@@ -1406,6 +1428,11 @@ paths:
                   items: {type: array, items: {$ref: "#/components/schemas/File"}}
                   next: {$ref: "#/components/schemas/Next"}
                   total: {$ref: "#/components/schemas/FileTotal"}
+                  not_current:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                    description: "With `total`, and `versions` or `name`: the number of matches that `versions=current` omits."
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
@@ -9459,6 +9486,7 @@ components:
         state: {$ref: "#/components/schemas/BlobState", description: A folder is complete if all of its files are.}
         cached: {type: boolean, description: The node evicts it when it needs space.}
         listed: {type: boolean, description: "It appears in `GET /api/v1/files`."}
+        current: {type: boolean, description: "Only in a list with `versions` or `name`. False for a replaced version, and for an item without a name."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         added: {$ref: "#/components/schemas/Time"}
         content: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The blob with the bytes of a file; null for a folder.}

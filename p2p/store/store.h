@@ -297,6 +297,21 @@ struct store_totals {
     uint64_t folders; /* among the items */
     uint64_t files;   /* including those in folders */
     uint64_t bytes;
+    uint64_t
+        not_current; /* with `versions`: the items that STORE_CURRENT omits */
+};
+
+/* A file is current if one of its names or tags resolves to it on this node. A file without a file name
+ * is also current if it is the newest one with its description, and no name or tag equals that. */
+enum store_versions {
+    STORE_ALL_VERSIONS,
+    STORE_CURRENT,
+    STORE_SHADOWED /* the newest file of each name whose tag is older and names other content */
+};
+
+struct store_version {
+    char name[STORE_NAME_MAX + 1]; /* "": the file is current under no name */
+    bool is_current;               /* `name` resolves to the file */
 };
 
 struct store_search {
@@ -305,6 +320,13 @@ struct store_search {
     bool is_named;
     /* With `is_named`: receives the sums of all matches. Borrowed until `done`; may be NULL. */
     struct store_totals *totals;
+    /* With `is_named`: receives the version of each item. It has `limit` elements, and is borrowed until
+     * `done`. If it is NULL, the next two fields are ignored. */
+    struct store_version *versions;
+    enum store_versions which;
+    /* Only the versions of this name or tag, compared byte by byte; "" or NULL: all; copied. At most one
+     * of `name`, `text` and STORE_SHADOWED may be given. */
+    const char *name;
     const char *text; /* part of a file name or tag in any case, or the first
                          digits of the hash; "" or NULL: all; copied */
     enum store_sort sort; /* blobs without a name come last */

@@ -114,7 +114,7 @@ ROUTE("GET", V1 "/providers", "getProviders", "hashes timeout cursor limit",
       BODY_NONE, SCOPE_BLOBS_READ, handle_providers)
 
 ROUTE("GET", V1 "/files", "listFiles",
-      "cursor limit q sort order state hashes holders", BODY_NONE,
+      "cursor limit q name versions sort order state hashes holders", BODY_NONE,
       SCOPE_BLOBS_READ, handle_file_list)
 ROUTE("GET", V1 "/files/{hash}", "getFile", "holders", BODY_NONE,
       SCOPE_BLOBS_READ, handle_file_get)

@@ -19,6 +19,7 @@ export const OMITTED = {
 export const EXCEPTIONS = {
   'blobs?q=absent': 'search',
   'files?q=absent': 'search',
+  'files?versions=current&q=absent': 'search',
   'docs?limit=1000': 'returns ten times as much',
   shares: 'returns ten times as much',
   access: 'returns ten times as much',
@@ -64,7 +65,9 @@ const QUERIES = {
   'blob-batch': ['hashes={blob}'],
   providers: ['hashes={blob}'],
   files: ['', 'order=desc', 'sort=size&order=desc', 'sort=added&order=desc', 'sort=hash', 'state=complete', 'state=partial',
-    'hashes={blob},{folder}&holders=true', 'q=absent'],
+    'hashes={blob},{folder}&holders=true', 'q=absent', 'versions=current', 'versions=current&sort=added&order=desc',
+    'versions=current&sort=size&order=desc', 'versions=current&state=partial', 'versions=current&q=absent',
+    'versions=all&sort=added&order=desc', 'versions=shadowed', 'name=file1', 'name=site&sort=added&order=desc&limit=10'],
   'files/{blob}': ['', 'holders=true'],
   'files/{child}': [''],
   'files/{child}/holds': [''],

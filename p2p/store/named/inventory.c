@@ -30,11 +30,6 @@
     " FROM children c LEFT JOIN blobs k ON k.hash = c.child "                  \
     "WHERE c.parent = b.hash AND c.child <> ?9 "
 
-/* A tag from an older release has no time, and counts from the arrival of its blob. */
-#define TAG_TIME                                                               \
-    "coalesce((SELECT value FROM meta WHERE name = 'tagged:' || t.name), "     \
-    "(SELECT added_ms FROM blobs WHERE hash = t.hash), 0)"
-
 #define BLOB_COLUMNS(content)                                                  \
     "SELECT b.hash, b.owner, " NAMED_IS_SEQUENCE ", " NAMED_NAME ", " content  \
     ", b.state > 0, EXISTS (SELECT 1 FROM names WHERE hash = b.hash) "
@@ -63,7 +58,7 @@ static const char parents_sql[] =
 
 /* The names of downloads have negative times. ?2 limits the names; -1 means all. */
 static const char labels_sql[] =
-    "SELECT 2, t.name, " TAG_TIME " FROM tags t WHERE t.hash = ?1 UNION ALL "
+    "SELECT 2, t.name, " NAMED_TAG_TIME("t") " FROM tags t WHERE t.hash = ?1 UNION ALL "
     "SELECT * FROM (SELECT 1, name, added_ms FROM names WHERE hash = ?1 AND "
     "added_ms >= 0 ORDER BY added_ms DESC, name LIMIT ?2) "
     "ORDER BY 1 DESC, 3 DESC";
@@ -92,7 +87,7 @@ static const char standing_sql[] =
     "SELECT b.owner, b.state = 2 AND (SELECT count(*) >= ?4 AND "
     "total(ifnull(k.state, 0) <> 2) = 0" FILES "), "
     "(SELECT added_ms FROM names WHERE hash = ?1 AND name = ?2), "
-    "t.hash = ?1, " TAG_TIME ", EXISTS (SELECT 1 FROM docs WHERE id = ?3), "
+    "t.hash = ?1, " NAMED_TAG_TIME("t") ", EXISTS (SELECT 1 FROM docs WHERE id = ?3), "
     "length(?5) = 0 OR EXISTS (SELECT 1 FROM docs d CROSS JOIN doc_entries e "
     "INDEXED BY doc_entries_by_key ON e.doc = d.doc AND e.key = ?5 "
     "WHERE d.id = ?3 AND e.hash = ?1) "

@@ -31,6 +31,13 @@
     "coalesce((SELECT name FROM names WHERE hash = b.hash "                    \
     "ORDER BY added_ms DESC, name LIMIT 1), f.name, " NAMED_REQUESTED_NAME ")"
 
+/* When the row `tag` of the table tags was set. A tag from an older release has no time, and counts from
+ * the arrival of its blob. */
+#define NAMED_TAG_TIME(tag)                                                    \
+    "coalesce((SELECT value FROM meta WHERE name = 'tagged:' || " tag          \
+    ".name), "                                                                 \
+    "(SELECT added_ms FROM blobs WHERE hash = " tag ".hash), 0)"
+
 #define NAMED_SIZE "iif(f.hash IS NULL, b.size, f.bytes)"
 
 /* An unnamed cached blob that no client has requested is usually a file whose folder is still being

@@ -2,8 +2,10 @@
 
 #include <assert.h>
 #include <stdarg.h>
+#include <stdio.h>
 
 #include "store/scan.h"
+#include "store/views/current_sql.h"
 
 /* The state comes first in every index, so that a page of one state is a range, and a page of both
  * merges two ranges. */
@@ -22,20 +24,25 @@
     LIST_OF_FILES("b.state > 0 AND (f.hash IS NULL OR "                        \
                   "(f.complete AND f.hash NOT IN damaged))")
 
+/* A table follows the tables from which it is derived. */
 static const struct list_table {
     enum view_set view;
     const char *name, *columns, *is_changed;
     const char *all_rows, *changed_rows;
+    const char *before_build, *before_update; /* statements */
 } tables[] = {
     {VIEW_FILES, "file_list", LIST_COLUMNS, LIST_IS_CHANGED,
-     FILES, FILES " AND b.hash IN changed"},
+     FILES, FILES " AND b.hash IN changed", "", ""},
+    {VIEW_CURRENT, "current_list", LIST_COLUMNS, LIST_IS_CHANGED,
+     CURRENT_ROWS, CURRENT_ROWS " AND " LIST_IS_CHANGED,
+     CURRENT_BUILD, CURRENT_UPDATE},
     {VIEW_BLOBS, "blob_list", LIST_COLUMNS, LIST_IS_CHANGED,
-     LIST_OF_BLOBS, LIST_OF_BLOBS " AND b.hash IN changed"},
+     LIST_OF_BLOBS, LIST_OF_BLOBS " AND b.hash IN changed", "", ""},
     {VIEW_UNSUMMARIZED, "unsummarized", "hash PRIMARY KEY", "hash IN changed",
      NAMED_WITH_PARENTS
      UNSUMMARIZED("(SELECT hash FROM parents UNION SELECT hash FROM summaries "
                   "UNION SELECT hash FROM tags WHERE sequence)"),
-     UNSUMMARIZED("changed")},
+     UNSUMMARIZED("changed"), "", ""},
 };
 
 /* Both the folders that were damaged and those that are now count as changed. */
@@ -116,6 +123,8 @@ enum err lists_prepare(struct view_data *v)
     return run_sql(
         v, "PRAGMA query_only = 0; PRAGMA temp_store = MEMORY;"
            "CREATE TEMP TABLE changed (hash PRIMARY KEY) WITHOUT ROWID;"
+           "CREATE TEMP TABLE matches (hash PRIMARY KEY, name, is_current) "
+           "WITHOUT ROWID;"
            "CREATE TEMP TABLE damaged (hash PRIMARY KEY) WITHOUT ROWID");
 }
 
@@ -172,7 +181,29 @@ struct store_totals lists_get_totals(const struct list_totals *t,
     return out;
 }
 
+/* Add the matching rows of a table to its totals, if it has any. */
+static enum err count_rows(struct view_data *v, const struct list_table *t,
+                           const char *condition, int sign)
+{
+    char from[128];
+
+    if (t->view != VIEW_FILES && t->view != VIEW_CURRENT)
+        return ERR_OK;
+    snprintf(from, sizeof from, "FROM %s WHERE %s", t->name, condition);
+    return lists_sum(v->db.sql, from, sign,
+                     t->view == VIEW_FILES ? &v->totals : &v->current_totals);
+}
+
 /* ---- building --------------------------------------------------------------*/
+
+static enum err build_table(struct view_data *v, const struct list_table *t)
+{
+    enum err e = run_sql(
+        v, "%s; CREATE TEMP TABLE %s (%s) WITHOUT ROWID; INSERT INTO %s %s",
+        t->before_build, t->name, t->columns, t->name, t->all_rows);
+
+    return e == ERR_OK ? count_rows(v, t, "1", 1) : e;
+}
 
 enum err lists_build(struct view_data *v, unsigned views)
 {
@@ -182,11 +213,7 @@ enum err lists_build(struct view_data *v, unsigned views)
     for (const struct list_table *t = tables; e == ERR_OK && t < TABLES_END;
          t++)
         if (views & t->view)
-            e = run_sql(
-                v, "CREATE TEMP TABLE %s (%s) WITHOUT ROWID; INSERT INTO %s %s",
-                t->name, t->columns, t->name, t->all_rows);
-    if (e == ERR_OK && (views & VIEW_FILES))
-        e = lists_sum(v->db.sql, "FROM file_list", 1, &v->totals);
+            e = build_table(v, t);
     return e;
 }
 
@@ -200,20 +227,17 @@ enum err lists_sort(struct view_data *v, const char *table, const char *column)
 
 /* ---- updating --------------------------------------------------------------*/
 
-/* Replace the rows whose hashes are in the table `changed`, and empty that table. */
+/* Replace the rows whose hashes are in the table `changed`. */
 static enum err replace_rows(struct view_data *v, const struct list_table *t)
 {
-    static const char files[] = "FROM file_list WHERE " LIST_IS_CHANGED;
-    bool has_totals = t->view == VIEW_FILES;
-    enum err e =
-        has_totals ? lists_sum(v->db.sql, files, -1, &v->totals) : ERR_OK;
+    enum err e = run_sql(v, "%s", t->before_update);
 
+    if (e == ERR_OK)
+        e = count_rows(v, t, t->is_changed, -1);
     if (e == ERR_OK)
         e = run_sql(v, "DELETE FROM %s WHERE %s; INSERT INTO %s %s", t->name,
                     t->is_changed, t->name, t->changed_rows);
-    if (e == ERR_OK && has_totals)
-        e = lists_sum(v->db.sql, files, 1, &v->totals);
-    return e == ERR_OK ? run_sql(v, "DELETE FROM changed") : e;
+    return e == ERR_OK ? count_rows(v, t, t->is_changed, 1) : e;
 }
 
 static bool affects_table(const struct db_change *c, const struct list_table *t)
@@ -244,7 +268,10 @@ static enum err update_table(struct view_data *v, const struct list_table *t,
         e = db_done(&v->db, st);
     }
     sqlite3_finalize(st);
-    return e == ERR_OK && previous != NULL ? replace_rows(v, t) : e;
+    if (e != ERR_OK || previous == NULL)
+        return e;
+    e = replace_rows(v, t);
+    return e == ERR_OK ? run_sql(v, "DELETE FROM changed") : e;
 }
 
 enum err lists_update(struct view_data *v, const struct db_changes *changes)
@@ -262,7 +289,11 @@ enum err lists_update_damage(struct view_data *v)
 {
     enum err e;
 
-    assert((v->built & VIEW_USAGE) && tables[0].view == VIEW_FILES);
+    assert((v->built & VIEW_USAGE) && (v->built & VIEW_FILES));
     e = run_sql(v, "%s", find_damaged_sql);
-    return e == ERR_OK ? replace_rows(v, &tables[0]) : e;
+    for (const struct list_table *t = tables; e == ERR_OK && t < TABLES_END;
+         t++)
+        if (v->built & t->view & (VIEW_FILES | VIEW_CURRENT))
+            e = replace_rows(v, t);
+    return e == ERR_OK ? run_sql(v, "DELETE FROM changed") : e;
 }

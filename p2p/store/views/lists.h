@@ -34,6 +34,7 @@ enum view_set {
     VIEW_BLOBS = 1 << 2, /* the table blob_list */
     /* The table unsummarized(hash): the collections whose summary is missing or not final. */
     VIEW_UNSUMMARIZED = 1 << 3,
+    VIEW_CURRENT = 1 << 4, /* the tables of current_sql.h; needs VIEW_FILES */
 };
 
 /* The size of a partial blob is a peer's claim, so the sum of the sizes can exceed 64 bits. */
@@ -48,13 +49,15 @@ struct view_data {
     struct db db;   /* only `sql` and a few statements */
     unsigned built; /* enum view_set */
     struct usage_view usage;
-    struct list_totals totals; /* of file_list */
+    struct list_totals totals;         /* of file_list */
+    struct list_totals current_totals; /* of current_list */
 };
 
 /* [any] Define the SQL function fold(name), which the queries above need. */
 ERR_RESULT enum err lists_define_fold(sqlite3 *sql);
 
-/* Prepare a new connection. This also defines parse_hash(hex), which is NULL for invalid input. */
+/* Prepare a new connection. This also defines parse_hash(hex), which is NULL for invalid input, and
+ * the table matches(hash, name, is_current), which a request may fill and must leave empty. */
 ERR_RESULT enum err lists_prepare(struct view_data *v);
 
 /* Create the tables among `views`, which must not exist. */
@@ -62,8 +65,8 @@ ERR_RESULT enum err lists_build(struct view_data *v, unsigned views);
 ERR_RESULT enum err lists_update(struct view_data *v,
                                  const struct db_changes *changes);
 
-/* Damage to a file changes no row of its folders. This corrects file_list.complete for them, and must
- * precede a query that depends on that column. It needs VIEW_FILES and VIEW_USAGE. */
+/* Damage to a file changes no row of its folders. This corrects the column `complete` for them, and
+ * must precede a query that depends on that column. It needs VIEW_FILES and VIEW_USAGE. */
 ERR_RESULT enum err lists_update_damage(struct view_data *v);
 
 /* Index a list by (complete, `column`, hash), unless that index exists. */

@@ -992,7 +992,10 @@ test('files and folders', async () => {
     { json: { entries: [{ path: 'photos/1.jpg', hash: (await node.addBytes(pattern(77))).hash }] } });
   await expect(200, 'listFiles', `${files}?holders=true`);
   await expect(200, 'listFiles', `${files}?hashes=${hash},${NOWHERE}`);
-  for (const query of ['cursor=x', 'sort=x', 'hashes=x', 'holders=true&limit=101'])
+  for (const query of ['versions=current', 'versions=all&q=photos', 'versions=shadowed', 'name=photos'])
+    await expect(200, 'listFiles', `${files}?${query}`);
+  for (const query of ['cursor=x', 'sort=x', 'hashes=x', 'holders=true&limit=101', 'versions=x', 'name=', `name=${'x'.repeat(256)}`,
+    'name=a&q=a', 'name=a&versions=shadowed', 'q=a&versions=shadowed'])
     await refused(400, 'invalid_request', 'listFiles', `${files}?${query}`);
   await expect(200, 'getFile', `${files}/${hash}?holders=true`);
   await refused(404, 'blob_not_found', 'getFile', `${files}/${NOWHERE}`);

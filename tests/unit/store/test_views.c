@@ -131,15 +131,21 @@ static void run_step(struct fixture *f, store_step_fn *step, void *arg)
     await_idle(f);
 }
 
-#define SEARCHES 48 /* every list, key, direction and state */
+#define SEARCHES 72    /* every list, key, direction and state */
+#define SEARCH_LISTS 3 /* files, blobs and current files */
 
 static struct store_search make_search(unsigned n, struct store_totals *totals)
 {
-    return (struct store_search){.is_named = n % 2 == 0,
-                                 .totals = n % 2 == 0 ? totals : NULL,
-                                 .is_descending = n / 2 % 2 == 0,
-                                 .sort = (enum store_sort)(n / 4 % 4),
-                                 .state = (enum store_state)(n / 16),
+    static struct store_version versions[5];
+    unsigned list = n % SEARCH_LISTS, rest = n / SEARCH_LISTS;
+
+    return (struct store_search){.is_named = list != 1,
+                                 .totals = list != 1 ? totals : NULL,
+                                 .versions = list == 2 ? versions : NULL,
+                                 .which = STORE_CURRENT,
+                                 .is_descending = rest % 2 == 0,
+                                 .sort = (enum store_sort)(rest / 2 % 4),
+                                 .state = (enum store_state)(rest / 8),
                                  .limit = 5};
 }
 
@@ -204,11 +210,13 @@ static void check_list(struct fixture *f, sqlite3 *sql, unsigned n,
     struct store_totals t = {0};
     struct store_search q = make_search(n, &t);
     const char *order = q.is_descending ? "DESC" : "ASC";
+    const char *list = q.versions != NULL ? "current_files"
+                       : q.is_named       ? "all_files"
+                                          : "all_blobs";
     sqlite3_stmt *st = prepare_query(
         sql,
         "SELECT hash FROM %s WHERE %s AND (%d OR has_x) ORDER BY %s %s, 1 %s",
-        q.is_named ? "all_files" : "all_blobs", states[q.state], !has_text,
-        keys[q.sort], order, order);
+        list, states[q.state], !has_text, keys[q.sort], order, order);
     struct view_result r = {0};
 
     q.text = has_text ? "X" : NULL;
@@ -223,8 +231,8 @@ static void check_list(struct fixture *f, sqlite3 *sql, unsigned n,
     st = prepare_query(
         sql,
         "SELECT count(*), total(NOT single), total(ifnull(files, 1)), "
-        "total(size) FROM all_files WHERE %s AND (%d OR has_x)",
-        states[q.state], !has_text);
+        "total(size) FROM %s WHERE %s AND (%d OR has_x)",
+        list, states[q.state], !has_text);
     check_sums(st, (uint64_t[]){t.items, t.folders, t.files, t.bytes}, 4);
 }
 
@@ -419,7 +427,9 @@ TEST(views, equal_the_tables_after_random_changes)
         await_idle(&f);
         if (round < 10) /* so that the views are built from rows */
             continue;
-        check_list(&f, sql, 4 * STORE_BY_NAME, false);
+        check_list(&f, sql, 2 * SEARCH_LISTS * STORE_BY_NAME, false);
+        if (round >= 20) /* so that this view is added to existing ones */
+            check_list(&f, sql, 2 * SEARCH_LISTS * STORE_BY_NAME + 2, false);
         check_list(&f, sql, pick(SEARCHES), round % 4 == 0);
         check_usage(&f, sql);
         check_unsummarized(&f, sql, pick(2));
@@ -476,6 +486,8 @@ static enum err add_files(struct db *db, void *arg)
         CHECK_OK(row_put(db, &tag.hash, NULL, &row));
         CHECK_OK(name_row_add(db, &tag.hash, &name, 1));
         CHECK_OK(tag_row_set(db, &tag));
+        name = slice_of_string("every file");
+        CHECK_OK(name_row_add(db, &tag.hash, &name, i + 2));
     }
     return ERR_OK;
 }
@@ -508,6 +520,8 @@ enum {
     COST_COLLECTIONS,
     COST_REASONS,
     COST_DELTA_BASE,
+    COST_NAME,
+    COST_SHADOWED,
     COSTS
 };
 
@@ -525,6 +539,11 @@ static void send_request(struct fixture *f, unsigned n)
         await_success(f, &r.answer);
         q.cursor = r.answer.more ? r.cursor : NULL;
         q.is_descending = !q.is_descending;
+        store_find(f->store, &q, on_page, &r);
+    } else if (n == COST_NAME || n == COST_SHADOWED) {
+        q = make_search(2, &totals);
+        q.name = n == COST_NAME ? "file 1" : NULL;
+        q.which = n == COST_NAME ? STORE_ALL_VERSIONS : STORE_SHADOWED;
         store_find(f->store, &q, on_page, &r);
     } else if (n == COST_USAGE) {
         store_get_usage(f->store, on_usage, &r);
@@ -546,6 +565,15 @@ static void send_request(struct fixture *f, unsigned n)
     await_success(f, &r.answer);
 }
 
+/* This file shares a name with all others. */
+static enum err touch_file(struct db *db, void *arg)
+{
+    struct hash h = make_hash(1);
+
+    changes_note_label(db, &h);
+    return ERR_OK;
+}
+
 /* Count the steps of SQLite for a write and the request that follows it. */
 static uint64_t measure_request(struct fixture *f, unsigned n)
 {
@@ -554,6 +582,7 @@ static uint64_t measure_request(struct fixture *f, unsigned n)
     send_request(f, n);
     vm_steps = 0;
     (void)add_made(f, 8, ++seed);
+    run_step(f, touch_file, NULL);
     send_request(f, n);
     return vm_steps;
 }
@@ -567,6 +596,9 @@ TEST(views, cost_the_same_with_ten_times_the_data)
     open_traced(&f);
     while (version < 4)
         add_version(&f, version++);
+    /* Each write updates all existing views, so they must exist in both rounds. */
+    for (unsigned n = 0; n < COSTS; n++)
+        send_request(&f, n);
     for (unsigned n = 0; n < COSTS; n++)
         small[n] = measure_request(&f, n);
     while (version < 40)
