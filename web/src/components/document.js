@@ -10,7 +10,7 @@ import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
   deleteKey, docPeers, forgetDoc, loadPolicy, policy,
-  policyProblem, putPolicy, putValue, shareDoc, syncNow,
+  policyProblem, putPolicy, putValue, shareDoc, shownDoc, syncNow,
 } from '../state/documents.js';
 import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { now } from '../state/node.js';
@@ -248,7 +248,7 @@ export const DocSyncCard = () => html`
           <th scope="col" class="num" title="Keys sent">Out</th>
           <th scope="col" class="num extra">Lag</th></tr></thead>
         <tbody>${docPeers.value.map((p) => html`<${SyncRow} key=${p.peer} p=${p} />`)}</tbody>
-      </table>` : html`
+      </table>` : shownDoc.value && html`
       <p class="muted">No other node is known to have this document. Another node
         can join with a ticket.</p>`}
   </section>`;

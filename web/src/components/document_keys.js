@@ -11,7 +11,7 @@ import { now } from '../state/node.js';
 import { route } from '../state/page.js';
 import { CopyButton, ProblemBox } from './controls.js';
 import { removeKey, saveValue, whyReadOnly } from './document.js';
-import { KeyList } from './key_list.js';
+import { KeyList, Preview } from './key_list.js';
 import { ValueActions, ValueCard, ValueForm, ValueText } from './key_value.js';
 import { Empty } from './page.js';
 
@@ -27,9 +27,10 @@ function Author({ id }) {
 
 /** @type {{ title: string, className: string, cell: (entry: Rest.DocEntry) => unknown }[]} */
 const columns = [
-  { title: 'Size', className: 'num', cell: (entry) => html`
-    <span title=${exact(entry.size)}>${size(entry.size)}</span>
-    ${!entry.held && html`<br /><span class="state warn">not fetched yet</span>`}` },
+  { title: 'Value', className: 'preview', cell: ({ held, value, value_b64: bytes, value_omitted: why }) => (held
+    ? html`<${Preview} text=${value} otherwise=${bytes ? 'binary' : why === 'too_large' ? 'large value' : ''} />`
+    : html`<span class="state warn">not fetched yet</span>`) },
+  { title: 'Size', className: 'num', cell: (entry) => html`<span title=${exact(entry.size)}>${size(entry.size)}</span>` },
   { title: 'Written', className: 'num second', cell: (entry) => ago(entry.timestamp, now.value) },
   { title: 'By', className: 'extra', cell: (entry) => html`<${Author} id=${entry.author} />` },
 ];

@@ -42,6 +42,10 @@ function moveBetween(event) {
   next.focus();
 }
 
+/** The beginning of a value on one line, or a word for a value that has no text. @param {{ text?: string | null, otherwise: string }} props */
+export const Preview = ({ text, otherwise }) => (text == null ? html`<span class="muted">${otherwise}</span>`
+  : html`<code>${visible(text.slice(0, 120).replace(/\s+/g, ' '))}</code>`);
+
 /** @typedef {{ prefix: string, onPrefix: (prefix: string) => void }} PrefixProps */
 
 /**

@@ -1,5 +1,5 @@
 // Documents: the list, or one document.
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { totalsOf } from '../lib/documents.js';
 import { ago, numberText } from '../lib/format.js';
@@ -7,7 +7,7 @@ import { formerName, isEmptyFormer } from '../lib/names.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
-  addDoc, chooseKey, docProblem, docs, docsProblem, isDocsCut, listenToDoc, loadAuthors, loadDoc,
+  addDoc, docProblem, docs, docsProblem, forgetShownDoc, isDocsCut, listenToDoc, loadDoc,
   loadDocs, shownDoc, switchKey, watchDoc, watchDocs,
 } from '../state/documents.js';
 import { now } from '../state/node.js';
@@ -93,13 +93,10 @@ function AllDocs() {
 // ---- one document -----------------------------------------------------------
 
 function OneDoc() {
+  useMemo(forgetShownDoc, []);
   useEffect(watchDoc, []);
   useEffect(listenToDoc, []);
   useEffect(watchPeers, []); // their names
-  useEffect(() => {
-    chooseKey(null);
-    loadAuthors();
-  }, []);
   const doc = shownDoc.value;
   return html`
     <${Page} title=${doc ? docName(doc) : 'Document'} about=${doc && kindOf(doc)}

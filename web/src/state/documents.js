@@ -5,6 +5,7 @@ import { Problem, asProblem, call, callBytes, callVersion, find, hint } from '..
 import { routes } from '../api/routes.js';
 import { isSameKey, keyBase64 } from '../lib/documents.js';
 import { pager, poll } from './loading.js';
+import { node } from './node.js';
 import { confirmDiscard, idOn, route } from './page.js';
 import { nameOf } from './peers.js';
 import { followStream } from './stream.js';
@@ -70,25 +71,52 @@ const ownAuthors = signal(new Set());
 /** @type {Signal<Map<string, string>>} */
 const nodeOfAuthor = signal(new Map());
 
+/** The authors that the open document has shown so far. @type {Set<string>} */
+const seenAuthors = new Set();
+/** The auxiliary authors of this node's default author. @type {Set<string>} */
+const ownAuxiliaries = new Set();
+const mostAuthors = 32;
+
 /** Reads the names of authors. Without them the page shows ids. */
-export async function loadAuthors() {
+async function loadAuthors() {
   const [mine, state] = await Promise.all([
     hint(call('GET', routes.authors())), hint(call('GET', routes.docEntries('node-state', { limit: 1000 })))]);
   ownAuthors.value = new Set(mine?.items.map((a) => a.id));
   const map = new Map();
   for (const { author, key } of state?.items ?? []) {
-    const node = key?.split('/').find((s) => /^[0-9a-f]{64}$/.test(s));
-    if (node) map.set(author, node);
+    const id = key?.split('/').find((s) => /^[0-9a-f]{64}$/.test(s));
+    if (id) map.set(author, id);
   }
   nodeOfAuthor.value = map;
+}
+
+/**
+ * Finds out who the new authors of these entries are, before the entries are shown. No list names the node's auxiliary
+ * authors, but the filter by author includes them.
+ * @type {(doc: string, entries: Rest.DocEntry[]) => Promise<void>}
+ */
+async function identifyAuthors(doc, entries) {
+  const keyOfAuthor = new Map(entries.filter((it) => !seenAuthors.has(it.author)).map((it) => [it.author, it.key]));
+  if (!doc || !keyOfAuthor.size) return;
+  await loadAuthors();
+  const [author] = ownAuthors.value;
+  const unknown = [...keyOfAuthor].filter(([id]) => author && !ownAuthors.value.has(id) && !nodeOfAuthor.value.has(id));
+  await Promise.all(unknown.slice(0, mostAuthors).map(async ([, prefix]) => {
+    const own = await hint(call('GET', routes.docEntries(doc, { prefix, author, limit: 1 })));
+    for (const entry of own?.items ?? []) ownAuxiliaries.add(entry.author);
+  }));
+  for (const id of keyOfAuthor.keys()) seenAuthors.add(id);
 }
 
 /**
  * The node of an author and its name, as far as they are known.
  * @type {(id: string) => { isOwn?: boolean, node?: string, name?: string }}
  */
-export const authorOf = (id) => (ownAuthors.value.has(id) ? { isOwn: true }
-  : { node: nodeOfAuthor.value.get(id), name: nameOf(nodeOfAuthor.value.get(id)) });
+export function authorOf(id) {
+  const writer = nodeOfAuthor.value.get(id);
+  return ownAuthors.value.has(id) || ownAuxiliaries.has(id) || (writer && writer === node.value?.id) ? { isOwn: true }
+    : { node: writer, name: nameOf(writer) };
+}
 
 // ---- one document -----------------------------------------------------------
 
@@ -118,14 +146,20 @@ const polledDoc = poll(readDoc, 4000);
 export const loadDoc = polledDoc.now;
 const docChanged = polledDoc.changed;
 
-/** For useEffect: the address names another document. */
-export function watchDoc() {
+/** Call it before the first rendering of a document, which would otherwise show the numbers of the previous one. */
+export function forgetShownDoc() {
   shownDoc.value = null;
   docProblem.value = null;
   docPeers.value = [];
   policy.value = null;
   keyPrefix.value = '';
+  seenAuthors.clear();
   keys.forget();
+  chooseKey(null);
+}
+
+/** For useEffect: the address names another document. */
+export function watchDoc() {
   keys.load();
   loadPolicy();
   return polledDoc.watch();
@@ -150,9 +184,13 @@ async function readKeys(cursor) {
   const id = idOn('docs');
   if (!id) return { items: [], next: null };
   const filter = { limit: keysPerPage, prefix: keyPrefix.value };
-  let page = await call('GET', routes.docEntries(id, { ...filter, cursor }));
-  while (!page.items.length && page.next != null)
-    page = await call('GET', routes.docEntries(id, { ...filter, cursor: page.next }));
+  /** Nodes up to 0.6.0 refuse `values`. @param {string} from */
+  const read = async (from) =>
+    await find(call('GET', routes.docEntries(id, { ...filter, cursor: from, values: 'true' })), 'invalid_request') ??
+    call('GET', routes.docEntries(id, { ...filter, cursor: from }));
+  let page = await read(cursor);
+  while (!page.items.length && page.next != null) page = await read(page.next);
+  await identifyAuthors(id, page.items);
   return page;
 }
 
@@ -241,8 +279,6 @@ export async function loadValue(timeout = '0') {
 
 // A document keeps the last value that each author gave a key; the newest one counts.
 
-const mostAuthors = 32;
-
 /** Of the chosen key, the newest first. @type {Signal<Rest.DocEntry[]>} */
 export const keyVersions = signal([]);
 
@@ -256,9 +292,10 @@ async function loadVersions(entry) {
   const found = !prefix ? [] : await hint(Promise.all([...authors].filter(Boolean).slice(0, mostAuthors)
     .map(async (author) => (await find(call('GET', routes.docEntries(route.value.id, { prefix, author, limit: 1 })),
       'author_not_found'))?.items ?? []))) ?? [];
-  if (!isSameKey(chosenKey.value ?? {}, entry)) return;
   // The entries of an author include those of its auxiliary authors, so two requests can return the same one.
   const byAuthor = new Map(found.flat().filter((e) => isSameKey(e, entry)).map((e) => [e.author, e]));
+  await identifyAuthors(idOn('docs'), [...byAuthor.values()]);
+  if (!isSameKey(chosenKey.value ?? {}, entry)) return;
   keyVersions.value = [...byAuthor.values()].sort((a, b) => b.timestamp.localeCompare(a.timestamp));
 }
 
