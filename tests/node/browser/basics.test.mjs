@@ -164,6 +164,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
   await t.test('sets a tag, verifies, copies a ticket', async () => {
     await context.grantPermissions(['clipboard-read', 'clipboard-write']);
     const { hash } = await a.addBytes(Buffer.from('to be tagged'));
+    await page.getByLabel('Show older versions and unnamed files').check();
     await row(hash).waitFor();
     await choose(row(hash), 'Tag…');
     await page.getByRole('dialog').getByLabel('Name').fill('a/b ü');

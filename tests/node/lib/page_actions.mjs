@@ -110,6 +110,17 @@ export const actions = {
   'tag a file': async ({ node, name }) => ({
     at: `files/${(await addFile(node, name)).hash}`, steps: ['Add a tag…', { Name: `${name}-tag` }], confirm: 'Set tag',
     state: () => exists(node, `/tags/${name}-tag`), usual: true }),
+  async 'move a tag that hides an upload'({ node, name }) {
+    // A tag that an earlier case has left would join the offer.
+    for (const it of (await node.api('GET', '/files?versions=shadowed')).items) await node.api('DELETE', `/tags/${it.name}`);
+    await node.api('POST', `/blobs?tag=${name}`, { body: randomBytes(100) });
+    const { hash } = await until('the upload is later than the tag', async () => {
+      const file = await addFile(node, name);
+      return await lists(node, '/files?versions=shadowed', name) && file;
+    });
+    return { at: 'files', steps: ['Move tag…'], confirm: 'Move', usual: true,
+      state: async () => (await node.api('GET', `/tags/${name}`)).hash === hash };
+  },
   'share a file': async ({ node, name }) => ({
     at: `files/${(await addFile(node, name)).hash}`, steps: ['Share…'], confirm: 'Create share', writes: /expires=/,
     state: () => lists(node, '/shares', name), usual: true }),

@@ -30,7 +30,7 @@ const stalled = () => asProblem({ message: 'The node responds, but each attempt 
   hint: 'Check the free space on the node, and the limits of any proxy. The upload resumes when you try again.' });
 
 /** @typedef {'Reading' | 'Reconnecting'} Pause why no bytes are being sent */
-/** @typedef {(bytes: number, pause?: Pause) => void} OnProgress */
+/** @typedef {(bytes: number, pause?: Pause) => void} OnProgress the bytes sent, or while 'Reading' those read */
 /** @typedef {ReturnType<typeof upload>} Running */
 
 /** The stamps of this page's running uploads. @type {Set<string>} */
@@ -75,7 +75,7 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
     const checksum = await checksumOf(file.size, async (begin, end) => {
       const part = await readPart(file, begin, end);
       if (isAborted) throw stopped();
-      onProgress(0, 'Reading');
+      onProgress(end, 'Reading');
       return part;
     });
     stamp = reserveStamp(`${creation} ${file.size} ${checksum}`);

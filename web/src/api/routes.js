@@ -56,7 +56,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string, options?: Query) => Path<Share>} blobTicket
  * @property {(id: string) => Path<never, null>} share
  * @property {() => Path<Page<Rest.Share>>} shares
- * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal }>} files
+ * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal, not_current?: number }>} files
  * @property {(hash: string, options?: Query) => Path<Rest.File>} file
  * @property {(hash: string, filter: Query) =>
  *   Path<Page<Rest.FolderEntry> & { root?: string, path?: string, path_b64?: string,

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { percent, size, visible } from '../lib/format.js';
+import { count, percent, size, visible } from '../lib/format.js';
 import { whyNot } from '../state/login.js';
 import { complain } from '../state/page.js';
 import {
@@ -10,6 +10,7 @@ import {
   retryUpload, uploads,
 } from '../state/uploads.js';
 import { Advice, Bar, Button, CopyButton, Icon } from './controls.js';
+import { ShadowedFiles } from './files/file_shadowed.js';
 
 /** @import { Upload } from '../state/uploads.js' */
 
@@ -101,7 +102,7 @@ const UploadRow = ({ u }) => html`
     <div class="transfer-head">
       <span class=${`state ${u.pause === 'Reconnecting' ? 'warn' : uploadTones[u.state] ?? ''}`}>${stateText(u)}</span>
       <span class="file-name">${visible(u.name)}</span>
-      ${u.isFolder && html`<span class="muted">${u.count} files</span>`}
+      ${u.isFolder && html`<span class="muted">${count(u.count, 'file')}</span>`}
       <span class="spring"></span>
       <span class="facts-line">
         ${isUploadOver(u) ? size(u.size) : `${size(u.done)} of ${size(u.size)}`}</span>
@@ -126,16 +127,17 @@ const UploadRow = ({ u }) => html`
       <div class="transfer-error">${visible(u.problem.message)}<${Advice} of=${u.problem} /></div>`}
   </li>`;
 
-export function UploadList() {
+/** Files that a tag hides are reported after an upload, or always with `checksTags`. @param {{ checksTags?: boolean }} props */
+export function UploadList({ checksTags }) {
   const list = uploads.value;
-  if (!list.length) return null;
   return html`
-    <div class="uploads">
+    ${(checksTags || list.some((u) => u.result)) && html`<${ShadowedFiles} />`}
+    ${list.length > 0 && html`<div class="uploads">
       <ul aria-label="Uploads">
         ${list.map((u) => html`<${UploadRow} key=${u.id} u=${u} />`)}
       </ul>
       ${list.length > 1 && list.every(isUploadOver) && html`
         <button type="button" class="button small" onClick=${dismissFinished}>
           Clear this list</button>`}
-    </div>`;
+    </div>`}`;
 }

@@ -1,13 +1,13 @@
 // The files and folders of this node: the list, bulk actions and totals. Those of other nodes follow.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, exact, percent, size, visible } from '../lib/format.js';
+import { count, exact, numberText, percent, shortHash, size, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { configOf, holdsText, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import {
-  chooseFiles, chosenFiles, fileEvents, fileFilter, fileSorting, setFilter, sortFiles,
+  chooseFiles, chosenFiles, fileEvents, fileFilter, fileSorting, listFiles, setFilter, sortFiles,
 } from '../state/blobs.js';
 import { curl } from '../state/curl.js';
 import { usePaged } from '../state/lists.js';
@@ -70,15 +70,18 @@ function FileRow({ file, hasHolders }) {
       <th scope="row"><span class="named"><${Icon} name=${config ? 'configurations' : file.image || holdsText(file) ? 'images' : kind} />
         <a class="file-link" href=${hrefOf('files', hash, kind === 'folder' ? 'browse' : '')} title=${name}>${name}</a>
         ${kind === 'folder' && html`<span class="muted extra">${file.files == null ? 'folder' : count(file.files, 'file')}</span>`}
-        ${config && html`<span class="muted extra">configuration</span>`}
+        ${config && html`<span class="muted extra">configuration, ${shortHash(hash)}</span>`}
         ${file.image && html`<span class="muted extra">${name === visible(file.image) ? 'image' : visible(file.image)}</span>`}
         ${!config && !file.image && holdsText(file) && html`<span class="muted extra" title=${holdsText(file)}>image</span>`}
+        ${file.current === false && html`<span class="state">${file.name ? 'not current' : 'unnamed'}</span>`}
         ${file.shared_until && html`<span class="state busy extra">shared</span>`}
         ${file.cached && html`<span class="state extra">cached</span>`}</span></th>
       <td class="num"><${FileSize} file=${file} /></td>
       ${hasHolders && html`<td class="second cell-holders"><${Holders} file=${file} /></td>`}
       <td class="num extra cell-when"><${When} time=${file.added} /></td>
       <td class="cell-actions"><${ActionButton} of=${share} label="Share" />
+        <${Button} kind="small download" icon="download" aria-label=${`Download ${name}`} title="Download"
+          why=${download.why} onClick=${download.run}><span>Download</span><//>
         <${Menu} label=${`More for ${name}`}
           items=${[share, send, download, tag, kind === 'folder' ? details : verify, remove]} /></td>
     </tr>`;
@@ -86,7 +89,8 @@ function FileRow({ file, hasHolders }) {
 
 // ---- the list ---------------------------------------------------------------
 
-const Filter = () => html`
+/** @param {{ hidden?: number }} props the number of rows that the current versions omit */
+const Filter = ({ hidden }) => html`
   <div class="filters" role="search" aria-label="Files shown">
     <${FilterField} id="filter-text" label="Filter by name" text=${fileFilter.value.q}
       onText=${(/** @type {string} */ q) => setFilter({ q })} />
@@ -96,7 +100,10 @@ const Filter = () => html`
       <option value="complete">Complete</option>
       <option value="partial">Partial</option>
     </select>
-  </div>`;
+  </div>
+  ${Boolean(hidden) && html`<label class="check"><input type="checkbox" checked=${fileFilter.value.versions === 'all'}
+    onChange=${() => setFilter({ versions: fileFilter.value.versions === 'all' ? 'current' : 'all' })}
+    />Show older versions and unnamed files (${numberText(hidden ?? 0)})</label>`}`;
 
 /** Actions on the selected files. `shown` are more recent than the selection. @param {{ shown: Rest.File[] }} props */
 function Bulk({ shown }) {
@@ -112,7 +119,10 @@ function Bulk({ shown }) {
     </div>`;
 }
 
-const NoFiles = () => (fileFilter.value.q || fileFilter.value.state ? html`
+/** @param {{ hidden?: number }} props */
+const NoFiles = ({ hidden }) => (hidden ? html`
+  <${Empty} icon="search" title="There are only older versions or unnamed files."
+    actions=${html`<${Button} onClick=${() => setFilter({ versions: 'all' })}>Show them<//>`} />` : fileFilter.value.q || fileFilter.value.state ? html`
   <${Empty} icon="search" title="No files match on this node."
     actions=${html`<${Button} onClick=${() => setFilter({ state: '', q: '' })}>Show all<//>`} />` : html`
   <${Empty} icon="folder" title="No files yet on this node." actions=${html`<${Command} text="firn add FILE" />`}>
@@ -140,7 +150,7 @@ function FileTable({ files, hasHolders }) {
 function useFiles() {
   const { key: sort, isDown } = fileSorting.value;
   const query = { limit: pageSize, sort, order: isDown ? 'desc' : 'asc', ...fileFilter.value };
-  const loaded = usePaged((cursor) => call('GET', routes.files({ ...query, cursor })),
+  const loaded = usePaged((cursor) => listFiles({ ...query, cursor }),
     { on: fileEvents, everyMs: 30_000, keys: [fileSorting.value, fileFilter.value] });
   // No other event reports that a file has received its name, or a folder its files.
   useEffect(() => onEvents(['transfer'], ({ state }) => state === 'completed' && loaded.changed()), []);
@@ -154,28 +164,32 @@ function useFiles() {
   return { loaded, files, hasHolders };
 }
 
+/** "2 files and 1 folder", which are the rows of all pages. @param {Rest.FileTotal} total */
+const rowsText = ({ items, folders }) => [(items > folders || !items) && count(items - folders, 'file'),
+  folders && count(folders, 'folder')].filter(Boolean).join(' and ');
+
 function FileList() {
   useEffect(watchStorage, []);
   const { loaded, files, hasHolders } = useFiles();
-  const total = loaded.page?.total;
+  const { total, not_current: hidden } = loaded.page ?? {};
   const { id } = route.value;
   return html`
     <${Page} title="Files" className="files-page" about=${total && storage.value
-      ? `${count(total.files, 'file')}, ${size(total.bytes)} · ${size(storage.value.free)} free` : '\u00a0'}
+      ? `${rowsText(total)}, ${size(total.bytes)} · ${size(storage.value.free)} free` : '\u00a0'}
       actions=${html`
-        <${CopyButton} text=${curl('GET', routes.files())} what="Curl command" label="curl" />
+        <${CopyButton} text=${curl('GET', routes.files({ versions: hidden == null ? '' : fileFilter.value.versions }))} what="Curl command" label="curl" />
         <${UploadButtons} />`}>
       ${files && html`<${UnfinishedUploads} />`}
-      <${Card} className="file-list" actions=${html`<${Filter} />`}>
-        <${UploadList} />
+      <${Card} className="file-list" actions=${html`<${Filter} hidden=${hidden} />`}>
+        <${UploadList} checksTags=${hidden != null} />
         ${files ? html`
           <${Bulk} shown=${files} />
-          ${files.length ? html`<${FileTable} files=${files} hasHolders=${hasHolders} />` : html`<${NoFiles} />`}
+          ${files.length ? html`<${FileTable} files=${files} hasHolders=${hasHolders} />` : html`<${NoFiles} hidden=${hidden} />`}
           <${Pager} list=${loaded.list} label="Pages of files" />`
         : html`<${Pending} of=${loaded} what="the files" />`}
       <//>
       <${FileOffers} />
-      ${id && html`<${FileDrawer} key=${id} hash=${id} />`}
+      ${id && html`<${FileDrawer} key=${id} hash=${id} row=${files?.find((it) => it.hash === id)} />`}
     <//>`;
 }
 

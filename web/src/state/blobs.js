@@ -1,13 +1,25 @@
 // The filter, order and selection of the list of files. They outlast a visit to another page.
 import { signal } from '@preact/signals';
+import { call, find } from '../api/client.js';
+import { routes } from '../api/routes.js';
 /** @import { Signal } from '@preact/signals' */
+/** @import { Query } from '../api/routes.js' */
 
 /** The events after which a file may have changed. */
 export const fileEvents = ['blob_added', 'blob_removed', 'blob_state', 'tag', 'access', 'edited'];
 
-export const fileFilter = signal({ state: '', q: '' });
+export const fileFilter = signal({ state: '', q: '', versions: 'current' });
 
-/** @param {{ state?: string, q?: string }} change */
+/** A request with `versions` or `name`. Resolves with null on nodes up to 0.8.0, which refuse both. @param {Query} query */
+export const findVersions = (query) => find(call('GET', routes.files(query)), 'invalid_request');
+
+/** The versions of a name, or null. A URL cannot contain control characters. @type {(name: string | null, query: Query) => ReturnType<typeof findVersions>} */
+export const versionsOf = async (name, query) => (name && !/\p{Cc}/u.test(name) ? findVersions({ name, ...query }) : null);
+
+/** A page of the files. An older node ignores `versions`, and lists all of them. @param {Query} query */
+export const listFiles = async (query) => await findVersions(query) ?? call('GET', routes.files({ ...query, versions: '' }));
+
+/** @param {{ state?: string, q?: string, versions?: string }} change */
 export function setFilter(change) {
   fileFilter.value = { ...fileFilter.value, ...change };
 }

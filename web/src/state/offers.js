@@ -23,12 +23,13 @@ const timeoutMs = 5000; // a node that has just died still counts as connected
 /** The lists of other nodes are open to this user. */
 export const mayListOthers = () => !whyNotForward() && /member|secret/.test(node.value?.cluster?.state ?? 'member');
 
-/** @type {(from: Rest.ClusterNode, q: string) => Promise<{ offers: Offer[], isCut: boolean }>} */
-async function listOn(from, q) {
+/** @type {(from: Rest.ClusterNode, q: string, versions?: string) => Promise<{ offers: Offer[], isCut: boolean }>} */
+async function listOn(from, q, versions) {
   const via = from.self ? '' : from.id;
   const filter = { q, state: 'complete', limit: mostHashes, sort: 'added', order: 'desc' };
   /** @type {{ items: (Rest.File | Rest.Blob)[], next: string | null }} */
-  const { items, next } = await find(call('GET', routes.filesOf(via, filter)), 'route_not_found') ??
+  const { items, next } = await find(call('GET', routes.filesOf(via, { ...filter, versions })), 'route_not_found', 'invalid_request') ??
+    await find(call('GET', routes.filesOf(via, filter)), 'route_not_found') ??
     await call('GET', routes.blobsOf(via, filter));
   // Images and configurations have their own pages on every node.
   const offers = items.filter((it) => !holdsText(it)).map((it) => ({ ...it, name: ownName(it), holders: [from.id], via }));
@@ -62,8 +63,9 @@ function merge(offers) {
  * `missing` are the ids of the full members that were offline, refused, or did not respond in time.
  * Consumers are queried only for a search, because a request makes this node connect to them.
  * @param {string} text '': all files
+ * @param {string} [versions] as for GET /files; older nodes list all versions
  */
-export async function findOffers(text) {
+export async function findOffers(text, versions) {
   if (!await mayLoad('blobs:read')) return { offers: [], missing: [], isCut: false };
   const others = (mayListOthers() ? (await call('GET', routes.nodes())).items : [])
     .filter((it) => it.id !== node.value?.id && (!it.consumer || (text && it.connected)))
@@ -72,7 +74,7 @@ export async function findOffers(text) {
   /** @type {Promise<null>} */
   const timeout = new Promise((resolve) => { setTimeout(resolve, timeoutMs, null); });
   const [named, ...lists] = await Promise.all([lookUp(text),
-    ...queried.map((it) => (it.connected ? Promise.race([hint(listOn(it, text)), timeout]) : null))]);
+    ...queried.map((it) => (it.connected ? Promise.race([hint(listOn(it, text, versions)), timeout]) : null))]);
   const offers = merge([...lists.flatMap((it) => it?.offers ?? []), ...named]);
   return {
     offers: offers.slice(0, mostHashes),

@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { asProblem, call, upload } from '../api/client.js';
 import { uploadFile } from '../api/resumable.js';
 import { routes } from '../api/routes.js';
+import { edit } from './lists.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { OnProgress, Pause } from '../api/resumable.js' */
@@ -25,7 +26,7 @@ import { routes } from '../api/routes.js';
  * @property {number} count of the files
  * @property {number} size of all files together
  * @property {'waiting' | 'running' | 'done' | 'failed' | 'cancelled'} state
- * @property {number} done bytes
+ * @property {number} done bytes sent; until the first one is sent, those read
  * @property {Pause} [pause]
  * @property {(() => void) | null} abort
  * @property {Problem | null} problem
@@ -203,6 +204,7 @@ function sendFolder(u, onProgress) {
    * works with older nodes. @type {UploadFile[]} */
   const singles = [];
   let sent = 0;
+  let read = 0;
   let isAborted = false;
 
   const abort = () => {
@@ -214,11 +216,18 @@ function sendFolder(u, onProgress) {
    *   ReturnType<typeof upload>, size: number) => ReturnType<typeof upload>['done']} */
   async function send(start, size) {
     let mine = 0;
+    let mineRead = 0;
     /** @type {OnProgress} */
     const count = (bytes, pause) => {
-      sent += Math.min(bytes, size) - mine;
-      mine = Math.min(bytes, size);
-      onProgress(sent, pause);
+      if (pause === 'Reading') {
+        read += bytes - mineRead;
+        mineRead = bytes;
+      } else {
+        sent += Math.min(bytes, size) - mine;
+        mine = Math.min(bytes, size);
+      }
+      if (sent || !read) onProgress(sent, pause);
+      else onProgress(read, pause ?? 'Reading');
     };
     const one = start(count);
     running.add(one.abort);
@@ -298,7 +307,7 @@ async function startUpload(u) {
     changeUpload(id, { done: bytes, pause }));
   changeUpload(id, { state: 'running', abort });
   try {
-    const result = await done;
+    const result = await edit(done); // no event reports a new name of stored content
     changeUpload(id, { state: 'done', done: u.size, result, files: [], pause: undefined });
   } catch (error) {
     const problem = asProblem(error);

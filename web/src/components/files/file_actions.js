@@ -4,7 +4,7 @@ import { count, size, visible } from '../../lib/format.js';
 import { holdsText, titleOf, userTags } from '../../lib/names.js';
 import { call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
-import { chooseFiles } from '../../state/blobs.js';
+import { chooseFiles, versionsOf } from '../../state/blobs.js';
 import { changeEach, edit } from '../../state/lists.js';
 import { whyNot, whyNotForward } from '../../state/login.js';
 import { complain, go, idOn, say } from '../../state/page.js';
@@ -61,7 +61,11 @@ async function readAgain(chosen) {
   for (let at = 0; at < chosen.length; at += 100) {
     const some = chosen.slice(at, at + 100);
     const { items } = await call('GET', routes.files({ hashes: some.map((it) => it.hash).join() }));
-    files.push(...items.map((now) => ({ ...some.find((it) => it.hash === now.hash), ...now })));
+    files.push(...items.map((now) => {
+      const shown = some.find((it) => it.hash === now.hash);
+      // The newest name of a current file may belong to another version.
+      return { ...shown, ...now, ...shown?.current && { name: shown.name } };
+    }));
   }
   chooseFiles(chosen.filter(({ hash }) => !files.some((it) => it.hash === hash)), false);
   return files;
@@ -76,16 +80,18 @@ const HIDDEN_HOLDS = ['document', 'base', 'overlay', 'use', 'doubt'];
 /**
  * Identical files share one row, which shows only one of their names. If anything else needs the content,
  * only the names are removed.
- * @typedef {{ file: Rest.File, names: string[], needs: Rest.Hold[], keepsContent: boolean }} Deletion
+ * @typedef {{ file: Rest.File, names: string[], needs: Rest.Hold[], keepsContent: boolean, hasOlder: boolean }} Deletion
  * @param {Rest.File} file
  * @returns {Promise<Deletion>}
  */
 async function planDeletion(file) {
-  const [status, held] = await Promise.all([find(call('GET', routes.blobStatus(file.hash)), 'blob_not_found'),
-    find(call('GET', routes.fileHolds(file.hash)), 'blob_not_found', 'route_not_found')]);
+  const [status, held, versions] = await Promise.all([find(call('GET', routes.blobStatus(file.hash)), 'blob_not_found'),
+    find(call('GET', routes.fileHolds(file.hash)), 'blob_not_found', 'route_not_found'),
+    versionsOf(file.name, { versions: 'current' })]);
   const [names, holds] = [status?.names ?? [], held?.holds ?? []];
   const needs = holds.filter(({ kind, hash }) => (hash !== file.hash && kind !== 'cache') || HIDDEN_HOLDS.includes(kind));
-  return { file, names, needs, keepsContent: needs.length > 0 && names.length > 0 };
+  const hasOlder = Boolean(versions?.not_current) && versions?.items[0]?.hash === file.hash;
+  return { file, names, needs, hasOlder, keepsContent: needs.length > 0 && names.length > 0 };
 }
 
 /** @param {Deletion} deletion */
@@ -112,6 +118,7 @@ async function deleteFiles(chosen) {
   const deletions = [];
   for (let at = 0; at < files.length; at += 10) deletions.push(...await Promise.all(files.slice(at, at + 10).map(planDeletion)));
   const otherNames = deletions.flatMap(({ file, names }) => (names.length > 1 ? names.filter((name) => name !== file.name) : []));
+  const revealed = deletions.filter((it) => it.hasOlder).map((it) => titleOf(it.file));
   const freed = deletions.filter((it) => !it.keepsContent).map((it) => it.file);
   const answer = await confirmLoss({
     title: `Delete ${what}?`, confirm: 'Delete',
@@ -126,6 +133,7 @@ async function deleteFiles(chosen) {
         <ul class="chosen-list">${otherNames.map((name) => html`<li>${visible(name)}</li>`)}
           ${otherNames.length >= NAMES_LISTED - 1 && html`<li class="muted">and any older names</li>`}</ul>
         <p>To remove only one name, run <code>firn rm NAME</code>.</p>`}
+      ${revealed.length > 0 && html`<p>Other versions of ${revealed.slice(0, 8).join(', ')} stay, and the newest one becomes current.</p>`}
       ${deletions.filter((it) => it.needs.length > 0).map(describeNeeds)}
       <p>${freed.some((file) => file.kind === 'folder') && 'Up to '}${size(freed.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
         ${' '}Other nodes keep their copies.

@@ -1,16 +1,16 @@
 // The details of one file or folder.
 import { html } from 'htm/preact';
-import { exact, onDisk, size, visible } from '../../lib/format.js';
+import { exact, onDisk, shortHash, size, visible } from '../../lib/format.js';
 import { configOf, holdsText, titleOf, userTags } from '../../lib/names.js';
 import { call, hint } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
-import { fileEvents } from '../../state/blobs.js';
+import { fileEvents, versionsOf } from '../../state/blobs.js';
 import { curl } from '../../state/curl.js';
 import { useHint, useLoad } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
 import { node } from '../../state/node.js';
 import { hrefOf, idOn } from '../../state/page.js';
-import { Button, Copied, CopyButton, Fact, Icon } from '../controls.js';
+import { Badge, Button, Copied, CopyButton, Fact, Icon } from '../controls.js';
 import { Drawer } from '../drawer.js';
 import { ActionButton, actionsOf, amountOf, removeTag } from './file_actions.js';
 import { downloadName, downloadPath, whyIncomplete } from './file_download.js';
@@ -58,6 +58,23 @@ const Tags = ({ file }) => html`
     </span>
   </section>`;
 
+/** The newest files with the name of this one. @param {{ file: Rest.File }} props */
+function Versions({ file: { name, hash } }) {
+  const page = useHint(() => versionsOf(name, { sort: 'added', order: 'desc', limit: 20 }), { on: fileEvents, keys: [name] });
+  return page?.not_current ? html`
+    <section aria-labelledby="versions-title">
+      <h3 id="versions-title">Versions</h3>
+      <ol class="versions">${page.items.map((it) => html`
+        <li key=${it.hash}>
+          ${it.hash === hash ? html`<strong><code>${shortHash(it.hash)}</code></strong>`
+            : html`<a href=${hrefOf('files', it.hash)}><code>${shortHash(it.hash)}</code></a>`}
+          <span class="muted">${size(it.size)}, <${When} time=${it.added} /></span>
+          <span class="spring"></span>
+          ${it.current && html`<${Badge} tone="good">current<//>`}</li>`)}</ol>
+      ${page.next && html`<p class="muted">The newest 20 of ${page.total.items} versions are shown.</p>`}
+    </section>` : null;
+}
+
 /** @param {{ file: Rest.File, share: Share | null }} props */
 function FileDetails({ file, share }) {
   const { send, verify, remove } = actionsOf([file]);
@@ -86,13 +103,14 @@ function FileDetails({ file, share }) {
         <a href=${hrefOf('files', file.part_of.hash)}>${titleOf(file.part_of)}</a><//>`}
       ${file.cached && html`<${Fact} name="Cached">Evicted when space is needed<//>`}
     </dl>
+    <${Versions} file=${file} />
     <${Tags} file=${file} />
     <${Holders} file=${file} />
     ${share && html`<${Sharing} file=${file} share=${share} />`}`;
 }
 
-/** @param {{ hash: string }} props */
-export function FileDrawer({ hash }) {
+/** The file's `row` in the list, if any, has the name under which it is current. @param {{ hash: string, row?: Rest.File }} props */
+export function FileDrawer({ hash, row }) {
   const loaded = useLoad(async () => {
     const file = await call('GET', routes.file(hash));
     const hasTicket = file.state === 'complete' && hash === idOn('files'); // or it is being deleted
@@ -105,7 +123,7 @@ export function FileDrawer({ hash }) {
   return html`
     <${Drawer} label="Selected file" closeHref=${hrefOf('files')}>
       ${loaded.data && !loaded.problem
-        ? html`<${FileDetails} file=${{ ...loaded.data.file, holders }} share=${loaded.data.share} />`
+        ? html`<${FileDetails} file=${{ ...loaded.data.file, holders, ...row?.current && { name: row.name, current: true } }} share=${loaded.data.share} />`
         : html`<${Pending} of=${loaded} what="the file" />`}
     <//>`;
 }

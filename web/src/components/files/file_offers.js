@@ -44,9 +44,9 @@ const LookupHint = () => html`<p class="muted">
   ${node.value?.cluster?.state === 'none' ? 'Without a cluster, any neighbour can offer any content under a name, so prefer a ticket.'
     : node.value?.cluster?.consumer ? 'A consumer cannot list those files.' : whyNotForward()}</p>`;
 
-/** @param {{ text: string }} props */
-function OfferList({ text }) {
-  const loaded = useLoad(() => findOffers(text), { on: ['member'], everyMs: 15_000, keys: [text] });
+/** @param {{ text: string, versions: string }} props */
+function OfferList({ text, versions }) {
+  const loaded = useLoad(() => findOffers(text, versions), { on: ['member'], everyMs: 15_000, keys: [text, versions] });
   const { offers = [], missing = [], isCut } = loaded.data ?? {};
   const hashes = offers.map((it) => it.hash).join();
   const local = useLoad(async () => (hashes ? (await call('GET', routes.files({ hashes }))).items : []),
@@ -65,8 +65,8 @@ function OfferList({ text }) {
 
 export function FileOffers() {
   useEffect(watchPeers, []);
-  const { q, state } = fileFilter.value;
+  const { q, state, versions } = fileFilter.value;
   const hasOthers = (machines.value?.length ?? 0) > 1 || peers.value?.some((it) => it.state === 'connected');
   return node.value && hasOthers && state !== 'partial' &&
-    html`<${Card} title="On other nodes" className="offers"><${OfferList} text=${q} /><//>`;
+    html`<${Card} title="On other nodes" className="offers"><${OfferList} text=${q} versions=${versions} /><//>`;
 }
