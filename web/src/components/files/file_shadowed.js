@@ -5,9 +5,9 @@ import { call, callVersion, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { fileEvents, findVersions } from '../../state/blobs.js';
 import { changeEach, edit } from '../../state/lists.js';
-import { useHint } from '../../state/loading.js';
+import { useLoad } from '../../state/loading.js';
 import { say } from '../../state/page.js';
-import { ask, Button } from '../controls.js';
+import { ask, Button, ProblemBox } from '../controls.js';
 import { Choices } from '../lists.js';
 
 /** @typedef {Rest.File & { name: string }} Shadowed the name is that of the tag */
@@ -59,7 +59,8 @@ async function offerMoves(shown) {
 }
 
 export function ShadowedFiles() {
-  const page = useHint(() => findVersions(query), { on: fileEvents, everyMs: 30_000 });
+  const { data: page, problem, reload } = useLoad(() => find(findVersions(query), 'route_not_found'), { on: fileEvents, everyMs: 30_000 });
+  if (problem && !page) return html`<${ProblemBox} problem=${problem} doing="Checking the tags" onRetry=${reload} />`;
   if (!page?.not_current) return null;
   const { items, not_current: total } = page;
   const names = html`<strong>${items.slice(0, 3).map((it) => visible(it.name)).join(', ')}</strong>`;
