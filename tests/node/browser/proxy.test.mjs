@@ -56,7 +56,7 @@ test('the page works there', { skip: missing }, async (t) => {
   await page.waitForSelector('.upload[data-state=done]');
 
   // The page shows a blob that another client adds, and can download it.
-  const { hash } = await node.addBytes(pattern(2000));
+  const { hash } = await node.addBytes(pattern(2000), { tag: 'other' });
   const row = page.locator(`.blob[data-hash="${hash}"]`);
   await goTo(page, 'Files');
   await row.getByRole('link').click();

@@ -176,5 +176,11 @@ test('a document lists its values, and never the id of this node’s authors', {
   await page.getByRole('link', { name: 'empty' }).click();
   await page.getByText('This document is empty.').waitFor();
   assert.deepEqual((await shownAt(empty)).filter((text) => /Keys4|app\/port/.test(text)), []);
+
+  // A consumer does not publish its auxiliary authors in node-state.
+  await page.route('**/docs/node-state/entries*', (route) => route.fulfill({ json: { items: [], next: null } }));
+  await page.goto(node.url(`/#/docs/${id}`));
+  await page.reload();
+  await untilEqual(() => page.locator('.keys').getByText('this node').count(), 4);
   assertCalm(page);
 });
