@@ -4891,7 +4891,7 @@ paths:
       summary: One transfer as server-sent events
       description: |
         The current state is sent at once. Then there are `progress` events, at least
-        four a second while bytes arrive, in which `bytes_done` never decreases; then
+        four a second while bytes arrive, in which `bytes_done` and `children_done` never decrease; then
         exactly one `completed`, `failed` or `cancelled`, and the stream ends. The
         data of each event is the transfer. A client that reconnects with the
         `Last-Event-ID` of the final event gets `204`.
@@ -7683,8 +7683,9 @@ components:
         Without this parameter, the node keeps the blob until it is deleted.
 
         `tag`: only the tag holds the blob. When its last tag is moved or deleted, the blob
-        becomes a cached file, unless it was also added without `keep`. This value requires
-        `tag`, and is refused together with a name.
+        becomes a cached file, which the node can evict at once. The blob stays if it was also
+        added, tagged or fetched in another way. This value requires `tag`, and is refused together
+        with `name`, `name_b64` or a `filename` in `Upload-Metadata`.
 
         `cache`: store the blob as a cached file. When the node needs space, it evicts cached
         files older than an hour, the least recently used first. A reference from a tag, a
@@ -11054,9 +11055,9 @@ components:
         saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent.", readOnly: true}
         saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`.", readOnly: true}
         space_needed: {type: [integer, "null"], format: int64, minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate.", readOnly: true}
-        expected_size: {type: [integer, "null"], format: int64, minimum: 0, description: "The total size without holes that the ticket claims; an estimate while `size` is null. It is not kept across a restart.", readOnly: true}
-        children: {type: [integer, "null"], format: int64, minimum: 0, description: "Number of blobs that a hash sequence lists. A folder has one for each file, and one for the names. Null for other formats, and while the list is unknown.", readOnly: true}
-        children_done: {type: [integer, "null"], format: int64, minimum: 0, description: "The `children` that are complete on this node; a measure of progress while `size` is null.", readOnly: true}
+        expected_size: {type: [integer, "null"], format: int64, minimum: 0, description: "An estimate of the total size without holes, for use while `size` is null: what the ticket claims, or else the size of an unfinished collection's only file. It is not kept across a restart.", readOnly: true}
+        children: {type: [integer, "null"], format: int64, minimum: 0, description: "Number of blobs that a hash sequence lists, including repeated ones. A folder has one for each file, and one for the names. Null for other formats, and while the list is unknown. After a restart, it is null until the transfer runs again.", readOnly: true}
+        children_done: {type: [integer, "null"], format: int64, minimum: 0, description: "The `children` that are complete on this node; a measure of progress while `size` is null. It never decreases, and is null whenever `children` is.", readOnly: true}
         remaining_s: {type: [integer, "null"], format: int64, minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible.", readOnly: true}
         created: {$ref: "#/components/schemas/Time", readOnly: true}
         started: {type: [string, "null"], format: date-time, readOnly: true}

@@ -69,12 +69,12 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await setHidden(page, false);
   });
 
-  await t.test('the tiles count the files of a folder, with their true size', async () => {
+  await t.test('the tiles count a folder once, with the true size of its files', async () => {
     const dir = join(tempDir(t), 'orbit photos');
     mkdirSync(dir);
     for (const n of [1, 2, 3]) writeFileSync(join(dir, `${n}.jpg`), pattern(n * 10_240));
     await atlas.quiet('send', dir);
-    await tile('Files', /3\s+60\.0 KiB/);
+    await tile('Files', /1 folder\s*60\.0 KiB/);
     await page.locator('.happened', { hasText: 'orbit photos was added' }).waitFor();
   });
 

@@ -46,7 +46,8 @@ const ImagesTile = ({ images }) => html`
 
 /** @param {{ total?: Rest.FileTotal, isOlder: boolean }} props */
 const FilesTile = ({ total, isOlder }) => html`
-  <${Tile} name="Files" page="files" icon="folder" figure=${isOlder ? '–' : total && numberText(total.files)}>
+  <${Tile} name="Files" page="files" icon="folder" figure=${isOlder ? '–' : total && numberText(total.items)}
+    unit=${total?.folders ? (total.items > 1 ? 'items' : 'folder') : ''}>
     ${isOlder ? 'This node’s version has no totals.' : `${size(total?.bytes)} in total`}</${Tile}>`;
 
 function StorageTile() {

@@ -51,8 +51,8 @@ function FileSize({ file }) {
   const held = percent(bytes, file.size);
   return html`
     <span class="partial" title=${`${size(bytes)} of ${size(file.size)} on this node`}>
-      <span>${held == null ? 'partial' : `${held} % stored`}</span>
-      <${Bar} percent=${held ?? 0} label=${`Stored part of ${titleOf(file)}`} /></span>`;
+      <span>${held == null ? 'partial' : `${held}% stored`}</span>
+      <${Bar} percent=${held} label=${`Stored part of ${titleOf(file)}`} /></span>`;
 }
 
 /** @param {FileProps & { hasHolders: boolean }} props */

@@ -12,7 +12,7 @@ import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
 import { confirmDiscard, go, hrefOf, route, say } from '../state/page.js';
 import { Button, Command, confirmLoss, Field, Pager, withCode, withText } from '../components/controls.js';
-import { KeyList, KeysPage } from '../components/key_list.js';
+import { KeyList, KeysPage, Preview } from '../components/key_list.js';
 import { ValueActions, ValueCard, ValueForm, ValueText } from '../components/key_value.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
 
@@ -101,9 +101,7 @@ function ChosenKey({ name, one, why }) {
 
 /** @type {{ title: string, className: string, cell: (item: Rest.Key) => unknown }[]} */
 const keyColumns = [
-  { title: 'Value', className: 'preview second', cell: ({ value }) => (value == null
-    ? html`<span class="muted">binary</span>`
-    : html`<code>${visible(value.slice(0, 120).replace(/\s+/g, ' '))}</code>`) },
+  { title: 'Value', className: 'preview second', cell: ({ value }) => html`<${Preview} text=${value} otherwise="binary" />` },
   { title: 'Size', className: 'num', cell: (item) => size(valueOf(item).total) },
   { title: 'Time to live', className: 'num', cell: ttlText },
 ];

@@ -6,6 +6,7 @@ import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
+import { findVersions } from '../state/blobs.js';
 import { eventLog, readEarlier } from '../state/events.js';
 import { readNotableImages } from '../state/images.js';
 import { useHint } from '../state/loading.js';
@@ -69,11 +70,16 @@ const Replications = ({ images }) => images.flatMap(({ name, version, replicas }
 
 // ---- the page ---------------------------------------------------------------
 
-/** @returns {Promise<{ items: (Rest.File | Rest.Blob)[], total?: Rest.FileTotal } | null>} */
+/**
+ * The items include older versions and unnamed files, but the total is that of the page Files.
+ * @returns {Promise<{ items: (Rest.File | Rest.Blob)[], total?: Rest.FileTotal } | null>}
+ */
 async function readNewestFiles() {
   if (!node.value || whyNot('blobs:read')) return null;
   const filter = { limit: 12, sort: 'added', order: 'desc' };
-  return isOlderNode() ? call('GET', routes.blobs(filter)) : call('GET', routes.files(filter));
+  if (isOlderNode()) return call('GET', routes.blobs(filter));
+  const [all, current] = await Promise.all([call('GET', routes.files(filter)), findVersions({ ...filter, limit: 1, versions: 'current' })]);
+  return { items: all.items, total: (current ?? all).total };
 }
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
