@@ -1,7 +1,7 @@
 // The files and folders of this node: the list, bulk actions and totals. Those of other nodes follow.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, exact, numberText, percent, shortHash, size, visible } from '../lib/format.js';
+import { count, exact, numberText, percent, size, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { configOf, holdsText, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
@@ -70,7 +70,7 @@ function FileRow({ file, hasHolders }) {
       <th scope="row"><span class="named"><${Icon} name=${config ? 'configurations' : file.image || holdsText(file) ? 'images' : kind} />
         <a class="file-link" href=${hrefOf('files', hash, kind === 'folder' ? 'browse' : '')} title=${name}>${name}</a>
         ${kind === 'folder' && html`<span class="muted extra">${file.files == null ? 'folder' : count(file.files, 'file')}</span>`}
-        ${config && html`<span class="muted extra">configuration, ${shortHash(hash)}</span>`}
+        ${config && html`<span class="muted extra">configuration ${hash.slice(0, 6)}</span>`}
         ${file.image && html`<span class="muted extra">${name === visible(file.image) ? 'image' : visible(file.image)}</span>`}
         ${!config && !file.image && holdsText(file) && html`<span class="muted extra" title=${holdsText(file)}>image</span>`}
         ${file.current === false && html`<span class="state">${file.name ? 'not current' : 'unnamed'}</span>`}
