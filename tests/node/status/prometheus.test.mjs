@@ -151,15 +151,15 @@ const panels = () => PANELS
   .flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr
     .replaceAll('$__rate_interval', '1m').replaceAll('$instance', '.*')]));
 
-/** Starts Prometheus with both configurations of the manual. The configuration for one node gets
- * another job name and the label cluster="single". Alerts fire without delay. Returns a function
+/** Starts Prometheus with both configurations of the manual. Of the one without a cluster, the first job
+ * remains, and gets the label cluster="single". Alerts fire without delay. Returns a function
  * that makes the alerts forget past events, and the damage that a node reports for an hour. */
 function startPrometheus(scope, node, token) {
   const dir = tempDir(scope);
   const [single, whole] = MANUAL.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/gm)
     .map((it) => it.replace(/^ {4}/gm, '').replaceAll('/etc/prometheus/', `${dir}/`));
-  const second = single.replace('scrape_configs:\n', '').replace('job_name: firn', 'job_name: one')
-    .replace('"]}]', '"], labels: {cluster: single}}]');
+  const second = single.split(/^(?= {2}- job_name)/m)[1].replaceAll('/atlas.', '/firn.')
+    .replace(/labels: \{.*?\}/, 'labels: {cluster: single}');
   const rules = RULES.replace(/^ +for: .*\n/gm, '');
   copyFileSync(join(node.dir, 'http.crt'), join(dir, 'firn.crt'));
   writeFileSync(join(dir, 'firn.token'), token);
