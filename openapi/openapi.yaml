@@ -4927,7 +4927,8 @@ paths:
         With `newest=true`, the node queries all members even if it has a match. For a tag or
         file name, the only match is then the content that was added last, and `newest`
         describes that version. If there is no such content, as for a hash, the response is that
-        of `peers=true`.
+        of `peers=true`. Without a cluster, the node queries its neighbours only if it has no match. If
+        only one of them has the name, the only match is its newest version, and `newest` is absent.
       parameters:
         - name: what
           in: query

@@ -297,6 +297,35 @@ static void note_missing_for(struct cli *c, const json_t *missing,
     buf_clear(&names);
 }
 
+static bool hint_lacks_cluster(const struct cli *c)
+{
+    json_auto_t *node = api_hint(c, "/api/v1/node");
+
+    return strcmp(api_str(json_object_get(node, "cluster"), "state"), "none") ==
+           0;
+}
+
+static enum err add_if_offline(const json_t *peer, void *arg)
+{
+    bool is_offline = strcmp(api_str(peer, "kind"), "firn") == 0 &&
+                      strcmp(api_str(peer, "state"), "connected") != 0 &&
+                      !api_flag(peer, "banned");
+
+    return is_offline && json_array_append_new(arg, json_deep_copy(peer)) != 0
+               ? ERR_NOMEM
+               : ERR_OK;
+}
+
+void resolve_hint_offline(struct cli *c)
+{
+    json_auto_t *offline = json_array();
+
+    if (offline != NULL && !c->quiet && hint_lacks_cluster(c)) {
+        (void)pages_hint_all(c, "/api/v1/peers", add_if_offline, offline);
+        note_missing_for(c, offline, NULL, "These known nodes are offline");
+    }
+}
+
 void resolve_note_missing(struct cli *c, const json_t *response)
 {
     const json_t *missing = json_object_get(response, "missing");
@@ -534,8 +563,15 @@ static enum err resolve_word(struct cli *c, const char *word, bool ask_peers,
         json_object_get(response, "newest") == NULL) {
         /* Also with --quiet: the owner may only be offline. */
         resolve_note_missing(&(struct cli){0}, response);
-        err_set(em, "No version of \"%s\" that %s has added was found.", word,
-                owner);
+        if (hint_lacks_cluster(c))
+            err_set(em,
+                    "Without a cluster, --owner finds no version of \"%s\" on "
+                    "another node.\n"
+                    "Omit --owner, or use the ticket that `firn send` prints.",
+                    word);
+        else
+            err_set(em, "No version of \"%s\" that %s has added was found.",
+                    word, owner);
         e = ERR_NOT_FOUND;
     }
     if (e == ERR_OK && ask_peers)

@@ -77,6 +77,9 @@ ERR_RESULT enum err resolve_each_with(struct cli *c, const struct opts *o,
 /* Name the members in the field `missing` of a response, if there are any. */
 void resolve_note_missing(struct cli *c, const json_t *response);
 
+/* Without a cluster, a response has no such field. Name the known peers that are offline instead. */
+void resolve_hint_offline(struct cli *c);
+
 /* The length of `word` without the slashes that a shell appends to the name of a
  * folder. The functions above accept "photos/" for "photos". */
 size_t resolve_name_len(const char *word);

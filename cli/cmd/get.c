@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -362,9 +361,9 @@ static void note_missing(struct cli *c, const char *hash)
 }
 
 /* Write a blob to a file or, for "-", to standard output. If `is_held` is
- * false, the node fetches the missing parts from connected peers. */
+ * false, the node fetches the missing parts from connected peers. *size receives the bytes written. */
 static enum err get_write(struct cli *c, const char *hash, bool is_held,
-                          const char *to, struct errmsg *em)
+                          const char *to, uint64_t *size, struct errmsg *em)
 {
     struct blob_output out;
     enum err e = output_open(&out, c, hash, to, em);
@@ -378,6 +377,7 @@ static enum err get_write(struct cli *c, const char *hash, bool is_held,
     if (!is_held && atomic_load(&out.done) == 0 &&
         (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
         note_missing(c, hash);
+    *size = out.size;
     return output_close(&out, e, em);
 }
 
@@ -651,49 +651,43 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* For compatibility, a complete hash with -o names the blob itself, which a user who wanted the
- * folder does not expect. A short hash names the folder. */
-static void hint_hash_list(struct cli *c, const char *hash, const char *to)
+/* For compatibility, a complete hash in a script or with -o names the blob itself, which a user who
+ * wanted the folder does not expect. Other nodes are queried only if `size` fits a hash list. */
+static void hint_hash_list(struct cli *c, const char *hash, const char *to,
+                           uint64_t size)
 {
+    enum { LIST_MAX_BYTES = 32 << 20 };
+    const char *output = outfile_names_stdout(to) ? "The output" : to;
     json_auto_t *v = NULL;
 
+    if (size == 0 || size >= LIST_MAX_BYTES || size % sizeof(struct hash) != 0)
+        return;
+    /* A short hash names a folder of this node. */
     if (blob_query_status(c, hash, &v, NULL) == ERR_OK &&
         strcmp(api_str(v, "format"), "hash_seq") == 0)
         cli_warn("%s contains the hash list of a folder, not its files. "
                  "To get the files, use the folder's name or a short hash: "
                  "firn get %.12s -o DIR",
-                 to, hash);
-}
-
-/* The same after a download, when only other nodes know the format. They are asked only if the
- * size of the file fits a hash list. */
-static void note_fetched_hash_list(struct cli *c, const char *hash,
-                                   const char *to)
-{
-    enum { LIST_MAX_BYTES = 32 << 20 };
-    struct stat st;
-
-    if (!outfile_names_stdout(to) && stat(to, &st) == 0 && st.st_size > 0 &&
-        st.st_size < LIST_MAX_BYTES &&
-        (size_t)st.st_size % sizeof(struct hash) == 0 &&
-        resolve_hint_is_folder(c, hash))
+                 output, hash);
+    else if (resolve_hint_is_folder(c, hash))
         cli_warn("%s contains the hash list of a folder, not its files. To get "
                  "the files, use the folder's name, or: "
                  "firn get %s --keep --sequence --tag NAME && "
                  "firn get NAME -o DIR",
-                 to, hash);
+                 output, hash);
 }
 
 /* Handle a blob that is already complete on the node. */
 static enum err get_held(struct cli *c, const char *hash, const char *to,
                          struct errmsg *em)
 {
-    enum err e = to != NULL ? get_write(c, hash, true, to, em) : ERR_OK;
+    uint64_t size = 0;
+    enum err e = to != NULL ? get_write(c, hash, true, to, &size, em) : ERR_OK;
 
     if (e == ERR_OK && c->json && (to == NULL || !outfile_names_stdout(to)))
         e = get_print_held(c, hash);
-    else if (e == ERR_OK && to != NULL && strcmp(to, "-") != 0)
-        hint_hash_list(c, hash, to);
+    else if (e == ERR_OK && to != NULL)
+        hint_hash_list(c, hash, to, size);
     return e;
 }
 
@@ -725,10 +719,12 @@ static enum err get_blob(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     if (!held && src->peers == NULL && can_stream(c, o, to)) {
-        e = get_write(c, src->hash, false, to, em);
+        uint64_t size = 0;
+
+        e = get_write(c, src->hash, false, to, &size, em);
         if (e == ERR_OK) {
             summary_add_read(c, src->hash);
-            note_fetched_hash_list(c, src->hash, to);
+            hint_hash_list(c, src->hash, to, size);
         }
         return e;
     }
@@ -853,6 +849,7 @@ static enum err find_named(struct cli *c, const char *word, const char *owner,
     if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL)
         return find_image(c, word, out, em);
     if (e == ERR_NOT_FOUND) {
+        resolve_hint_offline(c);
         explain_word(word, em);
         explain_path(c, word, em);
     }

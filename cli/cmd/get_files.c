@@ -1364,8 +1364,10 @@ enum err get_files(struct cli *c, const struct opts *o,
     enum err e;
 
     if (src->is_foreign && opts_has(o, "delete")) {
-        err_set(em, "a node outside the cluster offers this name, so --delete "
-                    "is refused\nUse the ticket that `firn send` prints.");
+        err_set(em, "without a cluster, any node on the network can offer this "
+                    "name, so --delete "
+                    "is refused\nUse --force, which deletes nothing, or the "
+                    "ticket that `firn send` prints.");
         return ERR_INVALID;
     }
     /* The target may have a newer version, whose files no online member has. */

@@ -61,6 +61,15 @@ static bool may_be_hash_list(const struct resolve_job *r)
            item->size % sizeof item->hash.b == 0;
 }
 
+static bool are_from_one_peer(const struct peers_match *at, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (at[i].peers_len != 1 ||
+            !node_id_equal(&at[i].peers[0].id, &at[0].peers[0].id))
+            return false;
+    return true;
+}
+
 static void peers_answered(const struct peers_match *at, size_t len, void *arg)
 {
     struct resolve_job *r = arg;
@@ -72,6 +81,9 @@ static void peers_answered(const struct peers_match *at, size_t len, void *arg)
                 hash_equal(&at[i].hash, &r->matches[0].item.hash);
         len = 0;
     }
+    /* The times of different neighbours cannot be trusted, but each lists its own newest version first. */
+    if (r->wants_newest && r->len == 0 && len > 1 && are_from_one_peer(at, len))
+        len = 1;
     job_finish(&r->job, keep_found(r, at, len));
 }
 

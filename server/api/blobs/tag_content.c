@@ -297,6 +297,15 @@ static void continue_after_fetch(struct call *c)
     call_run_any(c, reply_content);
 }
 
+static const char hint_without_fetch[] =
+    "This node has no such tag. With ?fetch=peers, this path also finds file "
+    "names, and the names of other members. Without a cluster, "
+    "GET /api/v1/resolve?what=NAME&newest=true finds those of other nodes.";
+static const char hint_without_cluster[] =
+    "Without a cluster, this path finds only local names. "
+    "Find the hash with GET /api/v1/resolve?what=NAME&peers=true, "
+    "then GET /api/v1/blobs/{hash}?fetch=peers.";
+
 static void reply_content(struct call *c)
 {
     const struct tag_content_job *get = c->job;
@@ -308,15 +317,13 @@ static void reply_content(struct call *c)
                       get->name);
         return;
     }
-    if (get->redirect.job.err == ERR_NOT_FOUND && get->lacks_cluster) {
-        reply_problem_with(
-            c, PROBLEM_TAG_NOT_FOUND,
-            json_pack(
-                "{s:s}", "hint",
-                "Without a cluster, this path finds only local names. "
-                "Find the hash with GET /api/v1/resolve?what=NAME&peers=true, "
-                "then GET /api/v1/blobs/{hash}?fetch=peers."),
-            "%s: not found", get->name);
+    if (get->redirect.job.err == ERR_NOT_FOUND &&
+        (get->lacks_cluster || !get->asks_peers)) {
+        reply_problem_with(c, PROBLEM_TAG_NOT_FOUND,
+                           json_pack("{s:s}", "hint",
+                                     get->asks_peers ? hint_without_cluster
+                                                     : hint_without_fetch),
+                           "%s: not found", get->name);
         return;
     }
     if (get->redirect.job.err != ERR_OK) {
