@@ -894,10 +894,12 @@ static enum err say_unreachable(const struct http *h, struct errmsg *em)
         return ERR_UNREACHABLE;
     }
     if (!h->is_loopback) {
-        err_set(em,
-                "no node answers at %s; check the URL, the network, and that "
-                "the node or its load balancer is running",
-                h->base);
+        err_set(
+            em,
+            "no node answers at %s; check the URL, the network, and that "
+            "the node or its load balancer is running\n"
+            "A node accepts other machines only after `firn remote enable`.",
+            h->base);
         return ERR_UNREACHABLE;
     }
     err_set(em,

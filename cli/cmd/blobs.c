@@ -439,6 +439,8 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
 
     if (e == ERR_OK)
         e = add_arguments(c, o, &excludes, em);
+    if (e == ERR_OK)
+        shadowed_warn(c, o, "add");
     exclude_clear(&excludes);
     return e;
 }

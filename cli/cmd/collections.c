@@ -499,6 +499,8 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
         e = send_to_nodes(c, o, collection, api_str(ticket, "ticket"));
     if (e == ERR_OK && has_targets)
         e = print_delivered(c, collection);
+    if (e == ERR_OK)
+        shadowed_warn(c, o, "send");
     exclude_clear(&excludes);
     free(paths);
     return e;

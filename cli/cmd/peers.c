@@ -87,7 +87,8 @@ static void put_row(struct table *t, const struct peer_view *p,
     table_cell(t, since);
     table_cellf(t, "%s%s", *data_path != '\0' ? data_path : p->address,
                 is_forbidden ? " (forbidden)" : "");
-    table_cell(t, p->last_error);
+    /* An error of an earlier connection would look current. */
+    table_cell(t, strcmp(p->state, "connected") != 0 ? p->last_error : "");
 }
 
 /* An unknown number becomes an empty field. */

@@ -47,6 +47,11 @@ ERR_RESULT enum err folder_list(struct cli *c, const char *word,
 
 cmd_fn cmd_rm;
 
+/* ---- shadowed.c ---- */
+
+/* On a terminal, warn for each argument of the command `verb` whose name an older tag hides. */
+void shadowed_warn(const struct cli *c, const struct opts *o, const char *verb);
+
 /* ---- why.c ---- */
 
 /* `firn ls --why`. `word` names a file, a folder or a version of an image. */

@@ -173,6 +173,66 @@ test('without a cluster, firn get lists different files with the same name', asy
   assert.equal(readFileSync(join(cwd, 'mine.txt'), 'utf8'), 'second');
 });
 
+test('without a cluster, a name that only one node has means its newest version', async (t) => {
+  const [from, cwd] = [tempDir(t), tempDir(t)];
+  const { asker, left, right } = await startNeighbours(t);
+  mkdirSync(join(from, 'team'));
+  for (const text of ['one', 'two', 'one', 'three']) {
+    writeFileSync(join(from, 'team/a'), text);
+    await left.succeed(['add', 'team'], { cwd: from });
+    await add(left, text, 'name=prices.csv');
+    for (const name of ['team', 'prices.csv']) await asker.succeed(['get', '--force', name], { cwd });
+    assert.deepEqual(['team/a', 'prices.csv'].map((path) => readFileSync(join(cwd, path), 'utf8')), [text, text]);
+  }
+  assert.equal((await find(asker, 'prices.csv')).matches.length, 3, 'peers=true still lists all versions');
+  await asker.fails(['get', '--owner', 'left', 'team'], code.notFound, /Without a cluster, --owner/, { cwd });
+  await add(right, 'one', 'name=prices.csv');
+  await asker.fails(['get', '--force', 'prices.csv'], code.usage, /3 different files/, { cwd });
+});
+
+test('without a cluster, the errors for a name mention /resolve and the offline nodes', async (t) => {
+  const cwd = tempDir(t);
+  const { asker, left } = await startNeighbours(t);
+  await add(left, 'a plan', 'tag=plan.txt');
+  const { status, body } = await asker.call('GET', '/api/v1/tags/plan.txt/content');
+  assert.deepEqual([status, body.code], [404, 'tag_not_found']);
+  const [path] = /\/resolve\S+/.exec(body.hint);
+  assert.equal((await asker.api('GET', path.replace('NAME', 'plan.txt'))).matches.length, 1);
+  assert.doesNotMatch((await asker.fails(['get', 'typo.txt'], code.notFound, /neither/, { cwd })).err, /offline/);
+  await left.stop();
+  await until('the link has ended', async () => !await asker.isConnectedTo(left.id));
+  await asker.fails(['get', 'plan.txt'], code.notFound, /These known nodes are offline: left\./, { cwd });
+  assert.match((await asker.terminal(['peers'], { columns: 200 })).screen, /^left .*the node is stopping/m);
+  await left.restart({ samePort: true });
+  await asker.connect(left.peer);
+  assert.doesNotMatch((await asker.terminal(['peers'], { columns: 200 })).screen, /stopping/);
+});
+
+test('firn get warns each time that a script gets the hash list of a folder', async (t) => {
+  const cwd = tempDir(t);
+  const { asker, left } = await startNeighbours(t);
+  const file = await add(left, 'x'.repeat(64), 'name=page.txt');
+  const { hash } = await left.api('POST', '/collections?name=book', { json: { entries: [{ path: 'book/1.txt', hash: file }] } });
+  for (const args of [[], ['-o', 'list'], []]) {
+    assert.match((await asker.succeed(['get', hash, ...args], { cwd })).err, /contains the hash list of a folder/);
+    assert.doesNotMatch((await asker.succeed(['get', file, ...args], { cwd })).err, /hash list/);
+  }
+});
+
+test('on a terminal, add and send warn if an older tag hides the new version', async (t) => {
+  const cwd = tempDir(t);
+  const node = await startNode(t);
+  for (const verb of ['add', 'send']) {
+    await add(node, 'old', 'tag=report.pdf&keep=tag');
+    for (const name of ['report.pdf', 'my report.pdf']) writeFileSync(join(cwd, name), `new by ${verb}`.repeat(name.length));
+    const [, command] = /An older tag hides report\.pdf.*run: firn (.*?)\s*$/s.exec((await node.terminal([verb, './report.pdf'], { cwd })).screen);
+    assert.doesNotMatch((await node.terminal([verb, 'my report.pdf'], { cwd })).screen, /older tag/);
+    await node.succeed(command.split(' '), { cwd });
+    await node.succeed(['get', 'report.pdf', '-o', 'got'], { cwd });
+    assert.ok(readFileSync(join(cwd, 'got')).equals(readFileSync(join(cwd, 'report.pdf'))));
+  }
+});
+
 test('firn get writes a folder with an ambiguous name when given its hash', async (t) => {
   const cwd = tempDir(t);
   const { asker, left, right } = await startNeighbours(t);

@@ -110,10 +110,10 @@ export function Nodes() {
       why=${whyNotPermanent('invite other nodes')} onClick=${() => addNode()}>Add node</${Button}>`;
   return html`
     <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
-      ${isOutside && html`<${ClusterStart} />`}
       ${state !== 'removed' && !(isOutside && rows.value.length < 2) && html`
         <section class="card map-card" aria-label="Topology">
           <h2 class="offscreen">Topology</h2><${MapTools} /><${LiveTopology} search=${needle.value} /></section>`}
+      ${isOutside && html`<${ClusterStart} />`}
       <${Tables} />
       ${route.value.id && html`<${NodeDrawer} id=${route.value.id} />`}
     </${Page}>`;

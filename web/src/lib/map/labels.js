@@ -61,7 +61,7 @@ export function labeller(layout, measure, obstacles, curves) {
     for (const [rank, { x, y, angle }] of anchors.entries()) {
       if (leastCost <= rank / 4 + (layout.isLarge ? 2 : 0)) break; // a large map accepts one crossing, to save time
       const [dx, dy] = angle == null ? [0, 0] : [clamp(1.6 * Math.cos(angle), -1, 1), clamp(1.6 * Math.sin(angle), -1, 1)];
-      const box = { x: clamp(x + dx * width / 2, width / 2, layout.width - width / 2),
+      const box = { x: clamp(x + dx * width / 2, width / 2 + 1, layout.width - width / 2 - 1),
         y: clamp(y + dy * height / 2, height / 2, layout.height - height / 2), width, height };
       if (!isRequired && taken.some((it) => overlap(it, box))) continue;
       const covered = isRequired ? taken.reduce((sum, it) => sum + overlap(it, box), 0) : 0;
