@@ -66,10 +66,10 @@ TEST(cert, covers_the_host_its_local_name_and_its_addresses)
 TEST(cert, omits_a_host_name_that_is_not_valid_in_dns)
 {
     static const char *const hosts[] = {
-        "",        "(none)",      ".",        ".local",    "*",
-        "my host", "b\xc3\xbcro", "\xff\xfe", LABEL_63 "l"};
+        "", "(none)", ".", ".local", "*", "my host", "b\xc3\xbcro", "\xff\xfe"};
 
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++)
         CHECK_STR(list_for_host(hosts[i]), "firn");
+    CHECK_STR(list_for_host(LABEL_63 "l"), "firn");
     CHECK_STR(list_for_host("atlas..org"), "firn atlas.local");
 }
