@@ -166,8 +166,12 @@ static void on_described(enum err e, void *arg)
     for (size_t i = 0; i < f->len; i++) {
         if (f->search.versions != NULL)
             f->search.versions[len] = f->search.versions[i];
-        if (f->files[i].is_found)
+        /* A file may have become a part of its folder since the search. */
+        if (f->files[i].is_found &&
+            (f->files[i].is_listed || f->hashes_len > 0))
             f->files[len++] = f->files[i];
+        else
+            free(f->files[i].tags);
     }
     f->len = len;
     for (size_t i = 0; i < len; i++)
