@@ -298,9 +298,8 @@ static void continue_after_fetch(struct call *c)
 }
 
 static const char hint_without_fetch[] =
-    "This node has no such tag. With ?fetch=peers, this path also finds file "
-    "names, and the names of other members. Without a cluster, "
-    "GET /api/v1/resolve?what=NAME&newest=true finds those of other nodes.";
+    "GET /api/v1/tags lists the tags of this node. For a file name, or for a "
+    "name on another node, add ?fetch=peers.";
 static const char hint_without_cluster[] =
     "Without a cluster, this path finds only local names. "
     "Find the hash with GET /api/v1/resolve?what=NAME&peers=true, "

@@ -194,9 +194,9 @@ test('without a cluster, the errors for a name mention /resolve and the offline 
   const cwd = tempDir(t);
   const { asker, left } = await startNeighbours(t);
   await add(left, 'a plan', 'tag=plan.txt');
-  const { status, body } = await asker.call('GET', '/api/v1/tags/plan.txt/content');
-  assert.deepEqual([status, body.code], [404, 'tag_not_found']);
-  const [path] = /\/resolve\S+/.exec(body.hint);
+  const hintOf = async (query) => (await asker.call('GET', `/api/v1/tags/plan.txt/content${query}`)).body.hint;
+  const [query] = /\?fetch=\w+/.exec(await hintOf(''));
+  const [path] = /\/resolve[^ ,]+/.exec(await hintOf(query));
   assert.equal((await asker.api('GET', path.replace('NAME', 'plan.txt'))).matches.length, 1);
   assert.doesNotMatch((await asker.fails(['get', 'typo.txt'], code.notFound, /neither/, { cwd })).err, /offline/);
   await left.stop();
