@@ -11,8 +11,8 @@ const addresses = ['', 'nodes', 'nodes/links', 'nodes/discovery', 'files', 'docs
   'limits', 'keys', 'keys/locks', 'configurations', 'services', 'access/users', 'access/tokens', 'access/invitations',
   'access/shares', 'access/audit', 'settings', 'node', 'logs', 'events', 'api'];
 
-/** Ages and clocks advance while a page is open, the map measures its traffic again, and an address is no count. */
-const volatile = /\b\d[\d.]* (s|min|h|d|([KM]i)?B\/s)\b|No data is moving|\b\d\d:\d\d(:\d\d)?|127\.0\.0\.1:\d+/g;
+/** Ages and clocks advance while a page is open, the map measures its traffic again, and an address or a hash is no count. */
+const volatile = /\b\d[\d.]* (s|min|h|d|([KM]i)?B\/s)\b|No data is moving|\b\d\d:\d\d(:\d\d)?|127\.0\.0\.1:\d+|\b[\da-f]{10,}(…[\da-f]{6})?/g;
 const isClaim = (line) => /\b\d+\b|\b(no|none|nothing|not in)\b/i.test(line);
 const isAboutLoading = (line) => /^Reading \d|HTTP status 502|^No contact/.test(line);
 

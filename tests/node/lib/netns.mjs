@@ -275,13 +275,20 @@ export class Netns {
     const address = `${subnet}.254`;
     let ports = 0;
     // Without a MAC address of its own, a bridge changes it when a port is added.
-    await ip('link', 'add', bridge, 'address', `02:00:00:00:00:${number.toString(16)}`, 'up', 'type', 'bridge');
+    await ip('link', 'add', bridge, 'address', `02:00:00:00:00:${number.toString(16)}`, 'type', 'bridge');
+    // A link-local address appears seconds later, and Chromium then aborts its requests with ERR_NETWORK_CHANGED.
+    async function start(name) {
+      await ip('link', 'set', name, 'addrgenmode', 'none');
+      await ip('link', 'set', name, 'up');
+    }
     scope.after(() => ip('link', 'delete', bridge));
+    await start(bridge);
     await ip('address', 'add', `${address}/24`, 'dev', bridge);
     async function addHost(label) {
       const port = ++ports;
       const ns = await Netns.create(scope, label);
-      await ip('link', 'add', `${bridge}p${port}`, 'master', bridge, 'up', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', ns.name);
+      await ip('link', 'add', `${bridge}p${port}`, 'master', bridge, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', ns.name);
+      await start(`${bridge}p${port}`);
       await ns.#attach('eth0', `${subnet}.${port}/24`);
       return ns;
     }

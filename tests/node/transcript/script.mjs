@@ -322,9 +322,10 @@ async function images({ laptop, birch, hazel, ivy }) {
   await ivy.request('GET /images/base/stable/disk', { expect: 409 });
   await ivy.run('firn images pin base:1');
   await ivy.run('firn images promote base:2 stable', { expect: code.failed });
-  const replicas = await hazel.subscribe('/events?types=replicas', ({ wanted, online }) => wanted !== 2 || online !== 2);
+  // The upload stays beside the two new replicas, which may arrive together.
+  const replicas = await hazel.subscribe('/events?types=replicas', ({ wanted, online }) => wanted !== 2 || online !== 3);
   await laptop.run('firn images copies base:1 2', { ignored: columns(1, 2) });
-  await replicas.until({ online: 2 });
+  await replicas.until({ online: 3 });
   await replicas.stop({ ignored: ['news'] }); // "reached" only if the node has seen the shortage
   for (const host of [laptop, hazel]) await host.request('GET /images/base/1/placement', { converges, ignored: ['progress'] });
   await laptop.run(`firn images show base:1 | ${WITHOUT_TRAFFIC}`, { converges, growing: ['out'] });
