@@ -181,6 +181,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await levelsAre('warn', 'warn');
     await change('log.level', 'debug', 'alder');
     await levelsAre('debug', 'warn');
+    await dialog.waitFor({ state: 'detached' }); // until then, the page ignores typing
   });
 
   await t.test('settings report overrides, restarts and local values', async () => {
