@@ -196,7 +196,7 @@ void store_add_for_docs(struct store_add *a);
  * blob becomes a cached file that can be evicted at once. No value shortens an earlier STORE_KEEP. */
 enum store_keep {
     STORE_KEEP,       /* until somebody deletes it */
-    STORE_KEEP_CACHE, /* a by-product */
+    STORE_KEEP_CACHE, /* as a cached file */
     STORE_KEEP_TAG    /* while it has a tag; not for store_add_batch() */
 };
 #define STORE_CACHE_SAFE_MS UINT64_C(3600000)

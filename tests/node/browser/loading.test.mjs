@@ -1,5 +1,5 @@
-// What the pages show while responses are outstanding, and after they have failed: no count and no
-// "none" that the complete page does not confirm.
+// While responses are outstanding, and after they have failed, a page shows no count and no "none"
+// that the complete page does not confirm.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 

@@ -1,4 +1,4 @@
-// What a new user first sees on a terminal: the short help, the dashboard's address in firn status,
+// These tests cover the client's output on a terminal: the short help, the dashboard's address in firn status,
 // the short report of firn doctor, and cut cells.
 
 import assert from 'node:assert/strict';

@@ -85,7 +85,7 @@ TEST(table, the_mark_is_ascii_unless_the_locale_is_utf8)
     }
 }
 
-/* What is printed of one row in a UTF-8 locale; `width` is as for printed(). */
+/* Returns the text of one row in a UTF-8 locale; `width` is as for printed(). */
 static char *printed_row(size_t width, const char *name, const char *why)
 {
     struct table t;

@@ -17,7 +17,7 @@ import { asProblem } from '../api/client.js';
 /** @type {(...titles: string[]) => Page[]} */
 const titled = (...titles) => titles.map((title) => ({ name: title === 'Documents' ? 'docs' : title.toLowerCase(), title }));
 
-/** The pages of the sidebar, in its groups. Those of `cluster` are of no use without a cluster. */
+/** The pages of the sidebar, in its groups. The pages of the group `cluster` require a cluster. */
 export const pageGroups = {
   first: titled('Overview', 'Nodes'),
   content: titled('Files', 'Documents', 'Images', 'Transfers'),
