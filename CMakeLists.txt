@@ -87,6 +87,9 @@ if(FIRN_PROGRAMS)
   # A follower reads the settings file as firnd does.
   target_sources(firn_cli PRIVATE server/config/config.c server/config/config_table.c
     server/config/config_yaml.c)
+  # A restore checks the saved keys as firnd does. The client needs none of libraft's functions.
+  target_sources(firn_cli PRIVATE p2p/raft/dump.c p2p/raft/kv.c p2p/raft/kv_txn.c)
+  target_include_directories(firn_cli PRIVATE ${raft_INCLUDE_DIRS})
 
   firn_program(firnd server/main.c firn_daemon)
   firn_program(firn cli/main.c firn_cli)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/omissions.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "store/backup.h"
@@ -74,28 +75,6 @@ static void ask_revision(struct cli *c, const json_t *node, struct backup *b)
         b->revision = api_u64(b->may_lack_writes ? keys : list, "revision", 0);
 }
 
-static json_t *json_omissions(const struct backup_omissions *o)
-{
-    json_t *names = json_array();
-
-    for (size_t i = 0; i < o->count && i < BACKUP_NAMED_MAX; i++)
-        json_array_append_new(names, json_string(o->names[i]));
-    return json_pack("{s:I, s:o}", "count", (json_int_t)o->count, "names",
-                     names);
-}
-
-static struct errmsg format_names(const struct backup_omissions *o)
-{
-    struct errmsg names = {0};
-
-    for (size_t i = 0; i < o->count && i < BACKUP_NAMED_MAX; i++)
-        err_append(&names, "%s%.80s", i > 0 ? ", " : "", o->names[i]);
-    if (o->count > BACKUP_NAMED_MAX)
-        err_append(&names, " and %" PRIu64 " more",
-                   o->count - BACKUP_NAMED_MAX);
-    return names;
-}
-
 /* --quiet and --json do not suppress these warnings. */
 static void print_warnings(const struct backup *b)
 {
@@ -124,14 +103,14 @@ static void print_warnings(const struct backup *b)
                  "Warning: the node has lost %s, so the backup keeps its "
                  "earlier copy. "
                  "Copy each such file back to %s, or delete it in the backup.",
-                 format_names(&b->kept_files).text, b->from);
+                 omissions_text(&b->kept_files).text, b->from);
     if (b->incomplete.count > 0)
         cli_note(
             &loud,
             "Warning: the backup has no complete copy of %s, because the node "
             "has none. Run `firn verify`, add or fetch %s again, and repeat "
             "the backup.",
-            format_names(&b->incomplete).text,
+            omissions_text(&b->incomplete).text,
             b->incomplete.count == 1 ? "that file" : "those files");
 }
 
@@ -147,8 +126,8 @@ static enum err print_made(const struct cli *c, const struct backup *b)
             (json_int_t)b->blobs, "bytes", (json_int_t)b->bytes, "copied_bytes",
             (json_int_t)b->copied_bytes, "lost", (json_int_t)b->lost, "kept",
             (json_int_t)b->kept + (json_int_t)b->kept_files.count, "incomplete",
-            json_omissions(&b->incomplete), "unlisted",
-            json_omissions(&b->unlisted));
+            omissions_json(&b->incomplete), "unlisted",
+            omissions_json(&b->unlisted));
         e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
         json_decref(v);
         return e;
@@ -231,8 +210,8 @@ const struct cmd backup_commands[] = {
          "take no additional space.\n"
          "\n"
          "The command reads the data directory directly, so it requires root\n"
-         "or the account that runs the node. To restore, copy DIR to the\n"
-         "location of the data directory and start the node.\n"
+         "or the account that runs the node. `firn restore` restores a "
+         "backup.\n"
          "\n"
          "  sudo firn backup /backup/firn\n"
          "\n"

@@ -56,6 +56,7 @@ extern const struct cmd owner_commands[];
 extern const struct cmd peers_commands[];
 extern const struct cmd publish_commands[];
 extern const struct cmd publisher_commands[];
+extern const struct cmd restore_commands[];
 extern const struct cmd services_commands[];
 extern const struct cmd settings_commands[];
 extern const struct cmd shares_commands[];

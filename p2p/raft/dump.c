@@ -287,3 +287,21 @@ enum err dump_read(const char *path, struct kv **keys,
     *out = (struct dump_position){0};
     return keys != NULL ? kv_new(keys) : ERR_OK;
 }
+
+enum err dump_check(const char *path)
+{
+    struct dump_position at;
+    struct buf file;
+    enum err e;
+
+    buf_init(&file, FILE_BYTES_MAX);
+    e = read_file(path, &file);
+    if (e == ERR_OK)
+        e = dump_decode((struct slice){file.ptr, file.len}, NULL, &at);
+    /* A truncated record lacks its mark. */
+    if (e == ERR_OK && memmem(file.ptr + at.bytes, file.len - at.bytes, mark,
+                              sizeof mark) != NULL)
+        e = ERR_MISMATCH;
+    buf_clear(&file);
+    return e;
+}

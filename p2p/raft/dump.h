@@ -78,3 +78,7 @@ ERR_RESULT enum err dump_decode(struct slice file, struct kv *kv,
  * missing or damaged file has no keys, and its position is zero. */
 ERR_RESULT enum err dump_read(const char *path, struct kv **keys,
                               struct dump_position *out);
+/* Check the hashes of a file. Blocks. A truncated last record is no damage.
+ *   ERR_MISMATCH  the file is damaged
+ * The other errors are those of the file system. */
+ERR_RESULT enum err dump_check(const char *path);

@@ -9,44 +9,38 @@
  *
  * The backup may have the last good copy of a blob. A blob's files are therefore replaced only by
  * files that are complete and have the right hash. Likewise, an intact firn.db is replaced only by an
- * intact later state of the same database.
- *
- * Files are copied as a reflink, as a hard link, or byte by byte. A reflink shares the
- * bytes until one side is written; a hard link shares the file. Which of them works is
- * tried once. Holes stay holes. */
+ * intact later state of the same database. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <linux/fs.h>
 #include <sqlite3.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/buf.h"
 #include "base/clock.h"
-#include "base/device.h"
 #include "base/err.h"
-#include "base/holes.h"
 #include "base/io.h"
-#include "base/text.h"
 #include "crypto/id.h"
 #include "crypto/key.h"
-#include "crypto/tree.h"
 #include "store/backup.h"
 #include "store/backup_db.h"
+#include "store/clone.h"
+#include "store/data_files.h"
 #include "store/db.h"
 #include "store/db_check.h"
+#include "store/file_hasher.h"
 #include "store/files.h"
+#include "store/lock.h"
 #include "store/pack/pack_file.h"
 #include "store/pack/record.h"
 
@@ -60,325 +54,12 @@
 #define ROUNDS_MAX 20
 #define SAVE_WAIT_MS 30000
 #define SAVE_POLL_US 50000
-/* Holes are hashed too, so a copy is verified only up to this ratio of size to data. */
-#define SPARSE_RATIO_MAX 16
-
-#define PIECE ((size_t)16 * 1024 * 1024)
-
-/* A name that neither a blob nor anything else of a data directory has. */
-#define TEMP_SUFFIX ".copy"
 #define NAME_SIZE 128
-
-/* ---- the files of a data directory ---------------------------------------*/
-
-enum data_file_kind {
-    DATA_UNLISTED,
-    DATA_COPIED,    /* a small file that is copied as it is */
-    DATA_FOLDER,    /* its files are listed too */
-    DATA_STORE,     /* the database, and the blobs that its rows name */
-    DATA_DISPOSABLE /* a restored node needs none of it */
-};
-
-/* Every file that a node creates. The first pattern that matches a path decides. */
-static const struct {
-    const char *pattern;
-    enum data_file_kind kind;
-} data_files[] = {
-    {"*.new", DATA_DISPOSABLE}, /* being written */
-    {"*.part", DATA_DISPOSABLE},
-    {"firn.db*", DATA_STORE},
-    {"blobs", DATA_STORE}, /* without unfinished uploads */
-
-    {"access", DATA_COPIED},
-    {"access-lasting", DATA_COPIED},
-    {"cluster", DATA_COPIED},
-    {"cluster-access", DATA_COPIED},
-    {"counters", DATA_COPIED},
-    {"disk-leases", DATA_COPIED},
-    {"http.crt", DATA_COPIED},
-    {"http.key", DATA_COPIED},
-    {"key", DATA_COPIED},
-    {"key.old.*", DATA_COPIED},
-    {"labels", DATA_COPIED},
-    {"limits", DATA_COPIED},
-    {"overlays", DATA_COPIED},
-    {"relays", DATA_COPIED},
-    {"remote", DATA_COPIED},
-    {"services", DATA_COPIED},
-    {"settings", DATA_COPIED},
-    {"token-creators", DATA_COPIED},
-    {"token-rules", DATA_COPIED},
-    {"tokens", DATA_COPIED},
-    {"users", DATA_COPIED},
-    {"keys", DATA_FOLDER},
-    {"keys/.*", DATA_DISPOSABLE},
-    {"keys/*", DATA_COPIED},
-    {"raft", DATA_FOLDER},
-    {"raft/member", DATA_COPIED},
-    {"raft/state", DATA_COPIED},
-    {"raft/state.old", DATA_COPIED}, /* the only keys of a rejoining member */
-    {"raft/discarded-*.jsonl", DATA_COPIED},
-    {"raft/discarded-pending", DATA_COPIED},
-
-    /* A member that voted with an old log could lose acknowledged writes. */
-    {"raft/*", DATA_DISPOSABLE},
-    /* Records of the past, which a restore must not rewrite. */
-    {"audit", DATA_DISPOSABLE},
-    {"audit.old", DATA_DISPOSABLE},
-    {"history", DATA_DISPOSABLE},
-    {"logs", DATA_DISPOSABLE},
-    /* Unfinished downloads from URLs. */
-    {"imports", DATA_DISPOSABLE},
-    /* The node creates these again. */
-    {"boot-sequences", DATA_DISPOSABLE},
-    {"downloads", DATA_DISPOSABLE},
-    {"lock", DATA_DISPOSABLE},
-    {"owner", DATA_DISPOSABLE},
-    {"presence", DATA_DISPOSABLE},
-    {"reserve", DATA_DISPOSABLE},
-    {"zeros.cache", DATA_DISPOSABLE},
-    {"*.sock", DATA_DISPOSABLE},
-    {"lost+found", DATA_DISPOSABLE},
-};
-
-/* `path` is relative to the data directory. */
-static enum data_file_kind kind_of_file(const char *path)
-{
-    for (size_t i = 0; i < sizeof data_files / sizeof *data_files; i++)
-        if (fnmatch(data_files[i].pattern, path, 0) == 0)
-            return data_files[i].kind;
-    return DATA_UNLISTED;
-}
 
 static bool is_dots(const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
 }
-
-/* ---- copying one file --------------------------------------------------------*/
-
-struct cloner {
-    /* A copy with a ctime in this range is from a backup that did not finish. Nanoseconds. */
-    int64_t finished_ns, started_ns;
-    bool no_reflinks; /* tried, and not possible */
-    bool no_links;
-    bool (*is_stopped)(void); /* asked every few MiB; may be NULL */
-
-    uint64_t copied_bytes; /* that take up new space */
-};
-
-enum clone_kind {
-    CLONE_IMMUTABLE, /* never written again: may be a hard link */
-    CLONE_CHANGING
-};
-
-static bool is_same(const struct stat *a, const struct stat *b)
-{
-    if (a->st_dev == b->st_dev && a->st_ino == b->st_ino)
-        return true;
-    return a->st_size == b->st_size && a->st_mtim.tv_sec == b->st_mtim.tv_sec &&
-           a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
-}
-
-/* Some pairs of file systems refuse copy_file_range(). */
-static ssize_t copy_piece(int in, int out, off_t at, size_t len)
-{
-    off_t in_at = at, out_at = at;
-    char buf[65536];
-    ssize_t n = copy_file_range(in, &in_at, out, &out_at, len, 0);
-
-    if (n >= 0 || (errno != EXDEV && errno != EINVAL && errno != ENOSYS &&
-                   errno != EOPNOTSUPP))
-        return n;
-    n = pread(in, buf, len < sizeof buf ? len : sizeof buf, at);
-    return n > 0 ? pwrite(out, buf, (size_t)n, at) : n;
-}
-
-static enum err copy_range(struct cloner *c, int in, int out, off_t at,
-                           off_t end)
-{
-    while (at < end) {
-        size_t left = (size_t)(end - at);
-        ssize_t n = copy_piece(in, out, at, left < PIECE ? left : PIECE);
-
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return err_from_errno(errno);
-        if (n == 0) /* it was cut short meanwhile */
-            return ERR_OK;
-        at += n;
-        c->copied_bytes += (uint64_t)n;
-        if (c->is_stopped != NULL && c->is_stopped())
-            return ERR_CANCELLED;
-    }
-    return ERR_OK;
-}
-
-static enum err copy_bytes(struct cloner *c, int in, int out, off_t size)
-{
-    struct range data = {0};
-    enum err e = ERR_OK;
-
-    /* XFS preallocates blocks for a file that grows, which would fill its holes. */
-    if (ftruncate(out, size) != 0)
-        return err_from_errno(errno);
-    while (e == ERR_OK && holes_next_data(in, data.end, (uint64_t)size, &data))
-        e = copy_range(c, in, out, (off_t)data.begin, (off_t)data.end);
-    return e;
-}
-
-/* Give a file that root has created the owner in `like`, so that a node without root can use the
- * backup. `name` is "" for `at` itself. The file keeps its owner if the file system forbids the change,
- * as NFS does with root_squash, or does not know the user. Returns false, with errno, after another error. */
-static bool copy_owner(int at, const char *name, const struct stat *like)
-{
-    return geteuid() != 0 ||
-           fchownat(at, name, like->st_uid, like->st_gid,
-                    AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) == 0 ||
-           errno == EPERM || errno == EACCES || errno == EINVAL ||
-           errno == EOPNOTSUPP;
-}
-
-/* ERR_UNSUPPORTED: not `may_copy`, and it cannot be a reflink. */
-static enum err fill_copy(struct cloner *c, int in, int out,
-                          const struct stat *st, bool may_copy)
-{
-    struct timespec times[2] = {st->st_atim, st->st_mtim};
-    enum err e = ERR_OK;
-
-    if (!c->no_reflinks && ioctl(out, FICLONE, in) != 0)
-        c->no_reflinks = true;
-    if (c->no_reflinks)
-        e = may_copy ? copy_bytes(c, in, out, st->st_size) : ERR_UNSUPPORTED;
-    if (e != ERR_OK)
-        return e;
-    if (!copy_owner(out, "", st) || fchmod(out, st->st_mode & 0777) != 0 ||
-        futimens(out, times) != 0)
-        return err_from_errno(errno);
-    return ERR_OK;
-}
-
-static enum err copy_file(struct cloner *c, int from, int to, const char *name,
-                          bool may_copy)
-{
-    struct stat st;
-    char temp[NAME_SIZE];
-    int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW), out;
-    enum err e;
-
-    if (in < 0)
-        return err_from_errno(errno);
-    snprintf(temp, sizeof temp, "%s" TEMP_SUFFIX, name);
-    (void)unlinkat(to, temp, 0); /* of a copy that was broken off */
-    out = openat(to, temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (out < 0) {
-        e = err_from_errno(errno);
-        close(in);
-        return e;
-    }
-    /* The node may replace the file at any time, so only the descriptor has the right size. */
-    e = fstat(in, &st) == 0 ? fill_copy(c, in, out, &st, may_copy)
-                            : err_from_errno(errno);
-    close(in);
-    if (close(out) != 0 && e == ERR_OK)
-        e = err_from_errno(errno);
-    if (e == ERR_OK && renameat(to, temp, to, name) != 0)
-        e = err_from_errno(errno);
-    if (e != ERR_OK)
-        (void)unlinkat(to, temp, 0);
-    return e;
-}
-
-static enum err link_file(int from, int to, const char *name)
-{
-    char temp[NAME_SIZE];
-
-    if (linkat(from, name, to, name, 0) == 0)
-        return ERR_OK;
-    if (errno != EEXIST)
-        return err_from_errno(errno);
-    /* An existing file stays until it is replaced. */
-    snprintf(temp, sizeof temp, "%s" TEMP_SUFFIX, name);
-    (void)unlinkat(to, temp, 0);
-    if (linkat(from, name, to, temp, 0) != 0 ||
-        renameat(to, temp, to, name) != 0)
-        return err_from_errno(errno);
-    return ERR_OK;
-}
-
-static int64_t to_ns(struct timespec t)
-{
-    return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
-}
-
-static void find_unfinished(struct cloner *c, int to)
-{
-    struct timespec now;
-    struct stat db;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    c->started_ns = to_ns(now);
-    c->finished_ns =
-        fstatat(to, "firn.db", &db, 0) == 0 ? to_ns(db.st_ctim) : 0;
-}
-
-static bool is_unfinished(const struct cloner *c, const struct stat *copy)
-{
-    return copy->st_nlink == 1 && to_ns(copy->st_ctim) > c->finished_ns &&
-           to_ns(copy->st_ctim) <= c->started_ns;
-}
-
-/* After a failed flush or a power cut, a copy can have the right size and time without its data. */
-static bool is_copy_stored(const struct cloner *c, int from, int to,
-                           const char *name, const struct stat *copy)
-{
-    bool is_stored;
-    int fd;
-
-    if (!is_unfinished(c, copy))
-        return true;
-    fd = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd < 0)
-        return false;
-    is_stored = device_matches(to, name, fd, 0, (uint64_t)copy->st_size);
-    close(fd);
-    return is_stored;
-}
-
-/* Copy `name` from the directory `from` to `to`, with its mode, times and, as root,
- * owner. An existing copy with the same size and time is kept. The name appears, or is
- * replaced, when the copy is whole. Nothing is flushed.
- *   ERR_NOT_FOUND  there is no such file
- *   ERR_CANCELLED  is_stopped() */
-static enum err clone_file(struct cloner *c, int from, int to, const char *name,
-                           enum clone_kind kind)
-{
-    bool may_link = kind == CLONE_IMMUTABLE && !c->no_links;
-    struct stat st, there;
-    enum err e = ERR_UNSUPPORTED;
-
-    if (strlen(name) + sizeof TEMP_SUFFIX > NAME_SIZE)
-        return ERR_INVALID;
-    if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return err_from_errno(errno);
-    if (!S_ISREG(st.st_mode))
-        return ERR_INVALID;
-    if (fstatat(to, name, &there, AT_SYMLINK_NOFOLLOW) == 0 &&
-        is_same(&st, &there) && is_copy_stored(c, from, to, name, &there))
-        return ERR_OK;
-    if (!may_link || !c->no_reflinks)
-        e = copy_file(c, from, to, name, !may_link);
-    if (e != ERR_UNSUPPORTED)
-        return e;
-    e = link_file(from, to, name);
-    if (e == ERR_OK || e == ERR_NOT_FOUND)
-        return e;
-    c->no_links = true;
-    return copy_file(c, from, to, name, true);
-}
-
-/* ---- the backup ----------------------------------------------------------------*/
 
 struct backup_work {
     struct backup *b;
@@ -394,8 +75,10 @@ struct backup_work {
     struct buf deleted;       /* see find_deleted(); paths, each with its NUL */
 };
 
-static bool is_stopped(const struct backup_work *w)
+static bool is_stopped(void *arg)
 {
+    const struct backup_work *w = arg;
+
     return w->b->is_stopped != NULL && w->b->is_stopped();
 }
 
@@ -421,7 +104,7 @@ static enum err make_dir(struct backup_work *w, int at, const char *name)
 {
     if (mkdirat(at, name, 0700) != 0)
         return errno == EEXIST ? ERR_OK : failed(w, "create", name);
-    if (!copy_owner(at, name, &w->owner))
+    if (!clone_owner(at, name, &w->owner))
         return failed(w, "change the owner of", name);
     return ERR_OK;
 }
@@ -429,11 +112,11 @@ static enum err make_dir(struct backup_work *w, int at, const char *name)
 /* May this name be in a backup? Files of an interrupted backup may, too. */
 static bool is_ours(const char *name)
 {
-    enum data_file_kind kind = kind_of_file(name);
+    enum data_file_kind kind = data_file_kind(name);
 
     return (kind != DATA_UNLISTED && kind != DATA_DISPOSABLE) ||
            is_dots(name) || strcmp(name, "lost+found") == 0 ||
-           strcmp(name, DB_NEW) == 0 || strstr(name, TEMP_SUFFIX) != NULL;
+           strcmp(name, DB_NEW) == 0 || strstr(name, CLONE_TEMP_SUFFIX) != NULL;
 }
 
 /* Refuse a directory with other files, and one that a node has used as its data
@@ -501,6 +184,11 @@ static enum err open_from(struct backup_work *w)
         return e;
     if (fstat(w->from, &w->owner) != 0)
         return failed(w, "read", w->b->from);
+    e = store_check_restore(w->from, w->em);
+    if (e != ERR_OK) {
+        err_wrap(w->em, "%s", w->b->from);
+        return e;
+    }
     if (faccessat(w->from, "firn.db", R_OK, 0) != 0) {
         e = failed(w, "read", "firn.db");
         if (e == ERR_NOT_FOUND) {
@@ -521,7 +209,10 @@ static enum err open_to(struct backup_work *w)
     if (e == ERR_OK)
         e = open_dir(w, AT_FDCWD, w->b->to, &w->to);
     if (e == ERR_OK && flock(w->to, LOCK_EX | LOCK_NB) != 0) {
-        err_set(w->em, "another backup is being written to %s", w->b->to);
+        err_set(
+            w->em,
+            "another backup is being written to %s, or a restore is reading it",
+            w->b->to);
         return ERR_BUSY;
     }
     if (e == ERR_OK)
@@ -543,14 +234,7 @@ static enum err open_to(struct backup_work *w)
 
 static enum err db_failed(struct backup_work *w, sqlite3 *db, const char *what)
 {
-    int rc = sqlite3_errcode(db) & 0xff;
-
-    err_set(w->em, "%s: %s", what, sqlite3_errmsg(db));
-    return rc == SQLITE_FULL                             ? ERR_NO_SPACE
-           : rc == SQLITE_NOMEM                          ? ERR_NOMEM
-           : rc == SQLITE_BUSY                           ? ERR_BUSY
-           : rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB ? ERR_CORRUPT
-                                                         : ERR_IO;
+    return backup_db_error(db, what, w->em);
 }
 
 static enum err open_db(struct backup_work *w, const char *dir,
@@ -803,14 +487,6 @@ static enum err copy_small(struct backup_work *w, int from, int to,
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
-static void note_omission(struct backup_omissions *o, const char *name)
-{
-    if (o->count < BACKUP_NAMED_MAX)
-        utf8_copy_text(o->names[o->count], sizeof *o->names, name,
-                       strlen(name));
-    o->count++;
-}
-
 /* `prefix` is the path of the two directories, with its slash. */
 static enum err copy_listed(struct backup_work *w, int from, int to,
                             const char *prefix)
@@ -826,11 +502,11 @@ static enum err copy_listed(struct backup_work *w, int from, int to,
         enum data_file_kind kind;
 
         snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
-        kind = is_dots(ent->d_name) ? DATA_DISPOSABLE : kind_of_file(path);
+        kind = is_dots(ent->d_name) ? DATA_DISPOSABLE : data_file_kind(path);
         if (kind == DATA_COPIED)
             e = copy_small(w, from, to, ent->d_name);
         else if (kind == DATA_UNLISTED)
-            note_omission(&w->b->unlisted, path);
+            backup_note_omission(&w->b->unlisted, path);
     }
     if (listed != ERR_OK)
         e = failed(w, "list", w->b->from);
@@ -908,9 +584,8 @@ static enum err copy_keys(struct backup_work *w)
 
     w->b->unlisted.count = 0;
     e = copy_listed(w, w->from, w->to, "");
-    for (size_t i = 0; i < sizeof data_files / sizeof *data_files; i++)
-        if (e == ERR_OK && data_files[i].kind == DATA_FOLDER)
-            e = copy_folder(w, data_files[i].pattern);
+    for (size_t i = 0; e == ERR_OK && i < DATA_FOLDERS; i++)
+        e = copy_folder(w, data_folders[i]);
     return e;
 }
 
@@ -928,7 +603,7 @@ static enum err find_deleted_in(struct backup_work *w, const char *folder,
         char path[NAME_SIZE + NAME_MAX + 1];
 
         snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
-        if (kind_of_file(path) == DATA_COPIED && is_absent(w, path))
+        if (data_file_kind(path) == DATA_COPIED && is_absent(w, path))
             e = buf_add(&w->deleted, path, strlen(path) + 1);
     }
     if (listed != ERR_OK)
@@ -944,11 +619,9 @@ static enum err find_deleted(struct backup_work *w)
     enum err e = find_deleted_in(w, ".", "");
     char prefix[NAME_SIZE];
 
-    for (size_t i = 0; i < sizeof data_files / sizeof *data_files; i++) {
-        if (e != ERR_OK || data_files[i].kind != DATA_FOLDER)
-            continue;
-        snprintf(prefix, sizeof prefix, "%s/", data_files[i].pattern);
-        e = find_deleted_in(w, data_files[i].pattern, prefix);
+    for (size_t i = 0; e == ERR_OK && i < DATA_FOLDERS; i++) {
+        snprintf(prefix, sizeof prefix, "%s/", data_folders[i]);
+        e = find_deleted_in(w, data_folders[i], prefix);
     }
     return e;
 }
@@ -991,7 +664,7 @@ static enum err remove_deleted(struct backup_work *w)
         if (!is_absent(w, path))
             continue;
         if (!is_deleted(w, path))
-            note_omission(&w->b->kept_files, path);
+            backup_note_omission(&w->b->kept_files, path);
         else if (unlinkat(w->to, path, 0) != 0 && errno != ENOENT)
             return failed(w, "remove", path);
     }
@@ -1074,21 +747,15 @@ static bool has_hash(struct backup_work *w, int dir, const char *name,
                      const struct hash *h)
 {
     int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    uint8_t piece[16 * TREE_GROUP];
-    struct hasher hasher;
+    struct file_hasher hasher = {.is_stopped = is_stopped, .arg = w};
     struct hash found;
-    ssize_t n;
+    enum err e;
 
     if (fd < 0)
         return false;
-    hasher_init(&hasher, NULL, NULL);
-    do
-        n = read(fd, piece, sizeof piece);
-    while (n > 0 && hasher_feed(&hasher, piece, (size_t)n) == ERR_OK &&
-           !is_stopped(w));
+    e = file_hasher_run(&hasher, fd, &found);
     close(fd);
-    return n == 0 && hasher_finish(&hasher, &found) == ERR_OK &&
-           hash_equal(&found, h);
+    return e == ERR_OK && hash_equal(&found, h);
 }
 
 /* Does the earlier backup have a complete copy, while the node does not? A complete blob without a
@@ -1105,7 +772,8 @@ static bool has_better_copy(struct backup_work *w, const struct hash *h,
     if (is_whole &&
         (!has_file ||
          fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) != 0 ||
-         (is_same(&ours, &theirs) && !is_unfinished(&w->cloner, &ours))))
+         (clone_is_same(&ours, &theirs) &&
+          !clone_is_unfinished(&w->cloner, &ours))))
         return false;
     if (!find_earlier_blob(w, h, out) ||
         (is_whole && has_hash(w, w->from_blobs, name, h)))
@@ -1146,36 +814,22 @@ static enum err keep_earlier_copy(struct backup_work *w, const struct hash *h,
                : db_failed(w, w->db, "write firn.db");
 }
 
-/* Hash a blob of which `copied` bytes were just written. A damaged copy is recorded as partial, so
- * that list_incomplete() names it and a restored node uses only its intact groups. */
-static enum err verify_copy(struct backup_work *w, const struct hash *h,
-                            uint64_t copied)
+/* Hash a blob that was just copied. A damaged copy is recorded as partial, so that
+ * backup_db_list_incomplete() names it and a restored node uses only its intact groups. */
+static enum err verify_copy(struct backup_work *w, const struct hash *h)
 {
     static const struct timespec never[2];
-    char name[FILES_NAME_SIZE], hex[HASH_TEXT_SIZE], sql[384];
-    struct stat st;
+    char name[FILES_NAME_SIZE];
 
     files_name(h, FILE_DATA, name);
-    if (fstatat(w->to_blobs, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return failed(w, "read", name);
-    if ((uint64_t)st.st_size / SPARSE_RATIO_MAX > copied ||
-        is_linked(w, name) || has_hash(w, w->to_blobs, name, h))
+    if (is_linked(w, name) || has_hash(w, w->to_blobs, name, h))
         return ERR_OK;
     /* With another time, the next backup copies and verifies the file again. */
     if (utimensat(w->to_blobs, name, never, AT_SYMLINK_NOFOLLOW) != 0)
         return failed(w, "change the time of", name);
     if (is_stopped(w))
         return ERR_CANCELLED;
-    hash_format(h, hex);
-    /* Old layouts lack this column. */
-    snprintf(sql, sizeof sql, "UPDATE blobs SET holes = 0 WHERE hash = x'%s'",
-             hex);
-    (void)sqlite3_exec(w->db, sql, NULL, NULL, NULL);
-    snprintf(sql, sizeof sql,
-             "UPDATE blobs SET state = 0, held = 0 WHERE hash = x'%s';"
-             "REPLACE INTO meta VALUES ('damaged:%s', 1)",
-             hex, hex);
-    return sqlite3_exec(w->db, sql, NULL, NULL, NULL) == SQLITE_OK
+    return backup_db_mark_damaged(w->db, h) == SQLITE_OK
                ? ERR_OK
                : db_failed(w, w->db, "write firn.db");
 }
@@ -1199,7 +853,7 @@ static enum err copy_blob(struct backup_work *w, const struct hash *h,
         e = clone_file(&w->cloner, w->from_blobs, w->to_blobs, name, kind);
     }
     if (e == ERR_OK && is_whole && w->cloner.copied_bytes > before)
-        return verify_copy(w, h, w->cloner.copied_bytes - before);
+        return verify_copy(w, h);
     if (e == ERR_NOT_FOUND) {
         if (is_whole) {
             w->missing++;
@@ -1321,64 +975,15 @@ static enum err copy_until_whole(struct backup_work *w)
 
 /* ---- finishing ------------------------------------------------------------*/
 
-#define COUNT_BLOBS                                                            \
-    "SELECT count(*), total(size) FROM blobs WHERE state > 0 AND "
-
-/* The files of collections have the same owner as the values of documents, which are not
- * counted. Old layouts have no collections. */
-static enum err count_blobs(struct backup_work *w)
+static enum err summarize(struct backup_work *w)
 {
-    bool has_children = sqlite3_exec(w->db, "SELECT 1 FROM children LIMIT 0",
-                                     NULL, NULL, NULL) == SQLITE_OK;
-    const char *sql = has_children ? COUNT_BLOBS
-                          "(owner <> 1 OR hash IN (SELECT child FROM children))"
-                                   : COUNT_BLOBS "owner <> 1";
-    sqlite3_stmt *st;
+    struct backup *b = w->b;
+    int rc = backup_db_count_blobs(w->db, &b->blobs, &b->bytes);
 
-    if (sqlite3_prepare_v2(w->db, sql, -1, &st, NULL) != SQLITE_OK ||
-        sqlite3_step(st) != SQLITE_ROW)
-        return db_failed(w, w->db, "read firn.db");
-    w->b->blobs = (uint64_t)sqlite3_column_int64(st, 0);
-    w->b->bytes = (uint64_t)sqlite3_column_double(st, 1);
-    w->b->copied_bytes = w->cloner.copied_bytes;
-    sqlite3_finalize(st);
-    return ERR_OK;
-}
-
-/* The partial blobs that the node keeps, each by its latest name, a tag or its hash. A blob counts if
- * it is damaged, or if it was requested for itself (owner 0) and no transfer is fetching it. Disks that
- * are read on demand are partial by design, and cached files (owner 3) are not kept. */
-#define INCOMPLETE_BLOBS                                                       \
-    "SELECT coalesce((SELECT CAST(name AS TEXT) FROM names WHERE hash = "      \
-    "b.hash ORDER BY added_ms DESC), (SELECT min(name) FROM tags WHERE hash "  \
-    "= b.hash), lower(hex(hash))) FROM blobs b WHERE state = 0 AND "           \
-    "owner <> 3 AND (EXISTS (SELECT 1 FROM meta WHERE name = 'damaged:' || "   \
-    "lower(hex(b.hash))) OR (owner = 0 AND lower(hex(hash)) NOT IN "           \
-    "(SELECT hash FROM transfers WHERE ended_ms = 0))) ORDER BY 1"
-
-static enum err list_incomplete(struct backup_work *w)
-{
-    sqlite3_stmt *st;
-    enum err e = ERR_OK;
-    int rc;
-
-    /* Old layouts have no names. */
-    if (sqlite3_exec(w->db, "SELECT 1 FROM names LIMIT 0", NULL, NULL, NULL) !=
-            SQLITE_OK &&
-        sqlite3_exec(w->db, "CREATE TEMP TABLE names (hash, name, added_ms)",
-                     NULL, NULL, NULL) != SQLITE_OK)
-        return db_failed(w, w->db, "read firn.db");
-    if (sqlite3_prepare_v2(w->db, INCOMPLETE_BLOBS, -1, &st, NULL) != SQLITE_OK)
-        return db_failed(w, w->db, "read firn.db");
-    while ((rc = sqlite3_step(st)) == SQLITE_ROW) {
-        const char *name = (const char *)sqlite3_column_text(st, 0);
-
-        note_omission(&w->b->incomplete, name != NULL ? name : "");
-    }
-    if (rc != SQLITE_DONE)
-        e = db_failed(w, w->db, "read firn.db");
-    sqlite3_finalize(st);
-    return e;
+    if (rc == SQLITE_OK)
+        rc = backup_db_list_incomplete(w->db, &b->incomplete);
+    b->copied_bytes = w->cloner.copied_bytes;
+    return rc == SQLITE_OK ? ERR_OK : db_failed(w, w->db, "read firn.db");
 }
 
 static enum err replace_db(struct backup_work *w)
@@ -1386,7 +991,7 @@ static enum err replace_db(struct backup_work *w)
     /* These exist if an earlier backup was opened with sqlite3. */
     (void)unlinkat(w->to, "firn.db-wal", 0);
     (void)unlinkat(w->to, "firn.db-shm", 0);
-    if (!copy_owner(w->to, DB_NEW, &w->owner))
+    if (!clone_owner(w->to, DB_NEW, &w->owner))
         return failed(w, "change the owner of", DB_NEW);
     if (syncfs(w->to) != 0)
         return failed(w, "flush", w->b->to);
@@ -1474,7 +1079,7 @@ static void clean_packs(struct backup_work *w)
 enum err backup_make(struct backup *b, struct errmsg *em)
 {
     struct backup_work w = {.b = b,
-                            .cloner.is_stopped = b->is_stopped,
+                            .cloner = {.is_stopped = is_stopped, .arg = &w},
                             .em = em,
                             .from = -1,
                             .to = -1,
@@ -1503,16 +1108,14 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     if (e == ERR_OK)
         e = find_deleted(&w);
     if (e == ERR_OK) {
-        find_unfinished(&w.cloner, w.to);
+        clone_find_unfinished(&w.cloner, w.to);
         e = copy_until_whole(&w);
     }
     if (e == ERR_OK)
         e = verify_db(&w);
     sqlite3_close(w.earlier_db);
     if (e == ERR_OK)
-        e = count_blobs(&w);
-    if (e == ERR_OK)
-        e = list_incomplete(&w);
+        e = summarize(&w);
     if (e == ERR_OK)
         e = replace_db(&w);
     if (e == ERR_OK)

@@ -51,7 +51,8 @@ struct backup {
 /* ERR_INVALID    `from` is no data directory, or `to` may not be written to
  *                because of what is in it, such as a database that the node has lost
  * ERR_CORRUPT    firn.db is damaged, and the earlier backup has an intact one
- * ERR_BUSY       another backup is being written there
+ * ERR_BUSY       another backup is being written there, or a restore is reading it
+ * ERR_CONFLICT   a restore into `from` is unfinished
  * ERR_NEWER      a later version wrote `from`
  * ERR_CANCELLED  is_stopped()
  * ERR_ACCESS, ERR_NO_SPACE, ERR_IO, ERR_NOMEM

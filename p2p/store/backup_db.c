@@ -3,9 +3,22 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "crypto/tree.h"
 #include "store/db.h"
 #include "store/store.h"
+
+enum err backup_db_error(sqlite3 *db, const char *what, struct errmsg *em)
+{
+    int rc = sqlite3_errcode(db) & 0xff;
+
+    err_set(em, "%s: %s", what, sqlite3_errmsg(db));
+    return rc == SQLITE_FULL                             ? ERR_NO_SPACE
+           : rc == SQLITE_NOMEM                          ? ERR_NOMEM
+           : rc == SQLITE_BUSY                           ? ERR_BUSY
+           : rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB ? ERR_CORRUPT
+                                                         : ERR_IO;
+}
 
 /* Each database draws this number when it is created. */
 static bool read_creation_tag(sqlite3 *db, int64_t *out)
@@ -52,10 +65,15 @@ static bool find_intact(sqlite3_stmt *find, const struct hash *h)
     return sqlite3_step(find) == SQLITE_ROW && has_content(find, 0, h);
 }
 
-static int mark_damaged(sqlite3 *db, const char *hex)
+int backup_db_mark_damaged(sqlite3 *db, const struct hash *h)
 {
-    char sql[512];
+    char hex[HASH_TEXT_SIZE], sql[512];
 
+    hash_format(h, hex);
+    /* Old layouts lack this column. */
+    snprintf(sql, sizeof sql, "UPDATE blobs SET holes = 0 WHERE hash = x'%s'",
+             hex);
+    (void)sqlite3_exec(db, sql, NULL, NULL, NULL);
     snprintf(sql, sizeof sql,
              "DELETE FROM content WHERE id = "
              "(SELECT content FROM blobs WHERE hash = x'%s');"
@@ -104,7 +122,7 @@ static int repair_blob(sqlite3 *db, sqlite3_stmt *row, sqlite3_stmt *find,
         return SQLITE_OK;
     hash_format(&h, hex);
     if (is_complete)
-        rc = mark_damaged(db, hex);
+        rc = backup_db_mark_damaged(db, &h);
     if (rc != SQLITE_OK || !find_intact(find, &h))
         return rc;
     ++*kept;
@@ -134,4 +152,90 @@ int backup_db_repair_blobs(sqlite3 *db, sqlite3 *earlier, uint64_t *kept)
     sqlite3_finalize(find);
     sqlite3_finalize(rows);
     return rc == SQLITE_DONE ? SQLITE_OK : rc;
+}
+
+/* ---- the summary ---------------------------------------------------------*/
+
+#define COUNT_BLOBS                                                            \
+    "SELECT count(*), total(size) FROM blobs WHERE state > 0 AND "
+
+/* The files of collections have the same owner as the values of documents, which are not
+ * counted. Old layouts have no collections. */
+int backup_db_count_blobs(sqlite3 *db, uint64_t *blobs, uint64_t *bytes)
+{
+    bool has_children = sqlite3_exec(db, "SELECT 1 FROM children LIMIT 0", NULL,
+                                     NULL, NULL) == SQLITE_OK;
+    const char *sql = has_children ? COUNT_BLOBS
+                          "(owner <> 1 OR hash IN (SELECT child FROM children))"
+                                   : COUNT_BLOBS "owner <> 1";
+    sqlite3_stmt *st;
+    int rc = sqlite3_prepare_v2(db, sql, -1, &st, NULL);
+
+    if (rc != SQLITE_OK)
+        return rc;
+    if (sqlite3_step(st) == SQLITE_ROW) {
+        *blobs = (uint64_t)sqlite3_column_int64(st, 0);
+        *bytes = (uint64_t)sqlite3_column_double(st, 1);
+    }
+    return sqlite3_finalize(st);
+}
+
+void backup_note_omission(struct backup_omissions *o, const char *name)
+{
+    if (o->count < BACKUP_NAMED_MAX)
+        utf8_copy_text(o->names[o->count], sizeof *o->names, name,
+                       strlen(name));
+    o->count++;
+}
+
+/* Each blob by its latest name, a tag or its hash. */
+#define BLOB_NAMES                                                             \
+    "SELECT coalesce((SELECT CAST(name AS TEXT) FROM names WHERE hash = "      \
+    "b.hash ORDER BY added_ms DESC), (SELECT min(name) FROM tags WHERE hash "  \
+    "= b.hash), lower(hex(hash))) FROM blobs b WHERE "
+
+/* The partial blobs that the node keeps. A blob counts if it is damaged, or if it was requested
+ * for itself (owner 0) and no transfer is fetching it. Disks that are read on demand are partial by
+ * design, and cached files (owner 3) are not kept. */
+#define INCOMPLETE_BLOBS                                                       \
+    BLOB_NAMES                                                                 \
+    "state = 0 AND "                                                           \
+    "owner <> 3 AND (EXISTS (SELECT 1 FROM meta WHERE name = 'damaged:' || "   \
+    "lower(hex(b.hash))) OR (owner = 0 AND lower(hex(hash)) NOT IN "           \
+    "(SELECT hash FROM transfers WHERE ended_ms = 0))) ORDER BY 1"
+
+/* `sql` begins with BLOB_NAMES. `h` is its parameter, or NULL. */
+static int list_names(sqlite3 *db, const char *sql, const struct hash *h,
+                      struct backup_omissions *out)
+{
+    sqlite3_stmt *st;
+    int rc = sqlite3_exec(db, "SELECT 1 FROM names LIMIT 0", NULL, NULL, NULL);
+
+    /* Old layouts have no names. */
+    if (rc != SQLITE_OK)
+        rc = sqlite3_exec(db, "CREATE TEMP TABLE names (hash, name, added_ms)",
+                          NULL, NULL, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_prepare_v2(db, sql, -1, &st, NULL);
+    if (rc != SQLITE_OK)
+        return rc;
+    if (h != NULL)
+        sqlite3_bind_blob(st, 1, h->b, HASH_SIZE, SQLITE_STATIC);
+    while (sqlite3_step(st) == SQLITE_ROW) {
+        const char *name = (const char *)sqlite3_column_text(st, 0);
+
+        backup_note_omission(out, name != NULL ? name : "");
+    }
+    return sqlite3_finalize(st);
+}
+
+int backup_db_list_incomplete(sqlite3 *db, struct backup_omissions *out)
+{
+    return list_names(db, INCOMPLETE_BLOBS, NULL, out);
+}
+
+int backup_db_list_blob(sqlite3 *db, const struct hash *h,
+                        struct backup_omissions *out)
+{
+    return list_names(db, BLOB_NAMES "hash = ?1", h, out);
 }

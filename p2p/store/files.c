@@ -7,14 +7,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/io.h"
+#include "base/log.h"
 #include "crypto/tree.h"
 #include "store/files.h"
+#include "store/lock.h"
 
 /* ---- the directory ---------------------------------------------------------*/
 
@@ -57,8 +58,7 @@ static enum err open_dir(int at, const char *name, int *out, struct errmsg *em)
     return ERR_OK;
 }
 
-/* "/a/b/c": create what is missing of /a and /a/b too. */
-static void make_parents(const char *dir)
+void files_make_parents(const char *dir)
 {
     char path[4096];
     size_t len = strlen(dir);
@@ -94,35 +94,26 @@ static enum err make_fans(const struct files *f, struct errmsg *em)
     return ERR_OK;
 }
 
-static void set_owner_error(int fd, struct errmsg *em)
-{
-    char pid[32] = {0};
-    ssize_t n = pread(fd, pid, sizeof pid - 1, 0);
-
-    pid[n > 0 ? strcspn(pid, "\n") : 0] = '\0';
-    err_set(em,
-            "in use by process %s; only one process may use a data directory",
-            pid[0] != '\0' ? pid : "(unknown)");
-}
-
 static enum err lock_dir(struct files *f, struct errmsg *em)
 {
+    enum err e;
+
     f->lock = openat(f->root, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (f->lock < 0) {
         err_set(em, "open lock: %s", strerror(errno));
         return err_from_errno(errno);
     }
-    if (flock(f->lock, LOCK_EX | LOCK_NB) != 0) {
-        if (errno != EWOULDBLOCK) {
-            err_set(em, "lock: %s", strerror(errno));
-            return err_from_errno(errno);
-        }
-        set_owner_error(f->lock, em);
-        return ERR_BUSY;
-    }
-    f->had_owner = pread(f->lock, &(char){0}, 1, 0) == 1;
-    if (ftruncate(f->lock, 0) == 0)
-        (void)!dprintf(f->lock, "%ld\n", (long)getpid());
+    e = store_lock(f->lock, em);
+    if (e == ERR_OK)
+        e = store_check_restore(f->root, em);
+    if (e != ERR_OK)
+        return e;
+    f->had_owner = store_lock_sign(f->lock);
+    if (faccessat(f->root, RESTORE_COPY, F_OK, 0) == 0)
+        log_warn(LOG_STORE,
+                 "`firn restore` was interrupted, so the node has its former "
+                 "data; repeat the command, or delete " RESTORE_COPY
+                 " in the data directory");
     return ERR_OK;
 }
 
@@ -172,7 +163,7 @@ enum err files_open(const char *dir, struct files *out, struct errmsg *em)
     struct files f = {-1, -1, -1, -1};
     enum err e;
 
-    make_parents(dir);
+    files_make_parents(dir);
     e = open_dir(AT_FDCWD, dir, &f.root, em);
     if (e == ERR_OK)
         e = lock_dir(&f, em);

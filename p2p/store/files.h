@@ -41,12 +41,16 @@ void files_name(const struct hash *h, enum file_kind kind,
 bool files_parse(const char *base, struct hash *h, enum file_kind *kind);
 
 /* Create what is missing, lock, empty blobs/tmp/.
- *   ERR_BUSY  another process holds the lock; `em` names its pid */
+ *   ERR_BUSY  another process holds the lock; `em` names its pid
+ *   ERR_CONFLICT  a restore is unfinished */
 ERR_RESULT enum err files_open(const char *dir, struct files *out,
                                struct errmsg *em);
 /* Remove the pid from the lock, which shows the next owner that this one has not crashed. */
 void files_clear_owner(const struct files *f);
 void files_close(struct files *f);
+
+/* For "/a/b/c", create /a and /a/b if they are missing. Errors are ignored. */
+void files_make_parents(const char *dir);
 
 /* List a directory; NULL: errno. The caller closes it. */
 DIR *files_list(int at, const char *name);

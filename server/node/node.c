@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,6 +28,7 @@
 #include "server/node/level.h"
 #include "server/node/stop_stage.h"
 #include "store/eviction.h"
+#include "store/lock.h"
 #include "store/remove.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
@@ -77,12 +77,18 @@ static enum err make_dir(char *path, struct errmsg *em)
     return ERR_OK;
 }
 
-static enum err open_dir(struct node *n, struct errmsg *em)
+/* The caller closes `*lock` unless it is negative. */
+static enum err open_dir(struct node *n, int *lock, struct errmsg *em)
 {
     enum err e = node_data_dir(n->config, n->data_dir, em);
 
     if (e == ERR_OK)
         e = make_dir(n->data_dir, em);
+    if (e != ERR_OK)
+        return e;
+    e = store_lock_early(n->data_dir, lock, em);
+    if (e != ERR_OK)
+        err_wrap(em, "open store %s", n->data_dir);
     return e;
 }
 
@@ -171,6 +177,7 @@ enum err node_open(const struct config *config, struct node **out,
                    struct errmsg *em)
 {
     struct node *n = calloc(1, sizeof *n);
+    int lock = -1;
     enum err e;
 
     if (n == NULL)
@@ -182,7 +189,7 @@ enum err node_open(const struct config *config, struct node **out,
     choose_name(n);
     node_p2p_init(n);
 
-    e = open_dir(n, em);
+    e = open_dir(n, &lock, em);
     if (e == ERR_OK)
         e = node_provision_open(n, em);
     if (e == ERR_OK)
@@ -195,6 +202,8 @@ enum err node_open(const struct config *config, struct node **out,
         e = node_cluster_open(n, em);
     if (e == ERR_OK)
         e = iroh_consent_open(n);
+    if (lock >= 0)
+        close(lock); /* The store takes the lock itself. */
     if (e == ERR_OK)
         e = open_store(n, em);
     if (e == ERR_OK)
@@ -446,18 +455,13 @@ void node_docs_member(const struct peer *peer, bool is_there, void *arg)
 
 #define PATH_SIZE (PATH_MAX + IDENTITY_OLD_SIZE)
 
-/* The lock of the store (store/files.h). A data directory without one has never
- * been opened by a node. */
 static enum err lock_dir(const char *dir, int *fd, struct errmsg *em)
 {
-    char path[PATH_SIZE];
+    enum err e = store_lock_early(dir, fd, em);
 
-    snprintf(path, sizeof path, "%s/lock", dir);
-    *fd = open(path, O_RDWR | O_CLOEXEC);
-    if (*fd < 0 || flock(*fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
-        return ERR_OK;
-    err_set(em, "the node in %s is running; stop it first", dir);
-    return ERR_BUSY;
+    if (e == ERR_BUSY)
+        err_set(em, "the node in %s is running; stop it first", dir);
+    return e;
 }
 
 /* Run by root, the new file belongs to the one who could read the old one. */
@@ -540,7 +544,6 @@ enum err identity_adopt(const char *dir, const struct key *key,
     char path[PATH_SIZE], kept[IDENTITY_OLD_SIZE];
     struct node_id old_id;
     struct key old;
-    int lock = -1;
     enum err e;
 
     snprintf(path, sizeof path, "%s/key", dir);
@@ -554,13 +557,9 @@ enum err identity_adopt(const char *dir, const struct key *key,
     snprintf(path, sizeof path, "%s/cluster", dir);
     if (access(path, F_OK) == 0)
         return ERR_EXISTS;
-    e = lock_dir(dir, &lock, em);
-    if (e == ERR_OK)
-        e = renew_key(dir, key, &old_id, kept, em);
+    e = renew_key(dir, key, &old_id, kept, em);
     if (e == ERR_OK)
         log_warn(LOG_NODE, "this node has a new key; its old key is in %s/%s",
                  dir, kept);
-    if (lock >= 0)
-        close(lock);
     return e;
 }

@@ -344,7 +344,7 @@ ERR_RESULT enum err identity_renew(const struct config *c,
                                    char kept[static IDENTITY_OLD_SIZE],
                                    struct errmsg *em);
 
-/* Make `key` the key of the stopped node in `dir`. A different existing key is kept aside.
+/* Make `key` the key of the node in `dir`, whose lock the caller holds. A different existing key is kept aside.
  *   ERR_EXISTS  the node has a different key and a member list; nothing is changed
  * The other errors are those of identity_renew(). */
 ERR_RESULT enum err identity_adopt(const char *dir, const struct key *key,

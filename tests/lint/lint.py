@@ -87,7 +87,7 @@ ARROWS: dict[str, set[str]] = {
     "lib": NODE,
     "cli/util": CLI,
     "cli/client": {*CLI, "cli/util"},
-    "cli/cmd": {*CLI, "documents", "images", "server/config", "cli/util",
+    "cli/cmd": {*CLI, "documents", "images", "raft", "server/config", "cli/util",
                 "cli/client"},
     "cli": {*CLI, "cli/util", "cli/client", "cli/cmd"},
 }
