@@ -41,7 +41,7 @@ set(small_hosts blobs/folders cli/many_files docs/values images/sparse)
 # Tests whose results depend on the file system. The others keep their files in memory.
 set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_again|large_file|many_files)$|\
 ^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|overlays|sparse)$|^uploads/protocol$|\
-^programs/(backup|confinement|full_disk|library|packaging)$|^released(_.*cluster)?$|^status/logs$")
+^programs/(backup|confinement|full_disk|library|packaging|restore)$|^released(_.*cluster)?$|^status/logs$")
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.
@@ -103,7 +103,7 @@ foreach(pair FIRND=firnd FIRN=firn EVIL=evil_provider AHEAD_CLOCK=ahead_clock
     SLOW_DISK=slow_disk REFUSE=refuse CHECK_DOCS=check_docs EVIL_DOC=evil_doc_peer
     EVIL_NODE=evil_node RAW_PEER=raw_peer PREEMPT=preempt EMBEDDED=embedded_node
     LOG_EVICTIONS=log_evictions WAN_LINK=wan_link DISCOVER=discover CHATTER=chatter
-    FAIL_FLUSH=fail_flush)
+    FAIL_FLUSH=fail_flush FAIL_STEP=fail_step)
   string(REGEX MATCH "(.*)=(.*)" pair ${pair})
   list(APPEND environment ${CMAKE_MATCH_1}=$<TARGET_FILE:${CMAKE_MATCH_2}>)
   list(APPEND programs ${CMAKE_MATCH_2})

@@ -49,8 +49,8 @@ test('root backs up a node to an export with root_squash twice, and restores it'
   assert.deepEqual([key.uid, key.mode & 0o777], [NOBODY, 0o600]);
   await node.stop();
 
-  run('cp', '-a', backup, restoredDir);
-  run('chown', '-R', `${SERVICE}:${SERVICE}`, restoredDir);
+  run('install', '-d', '-m', '700', '-o', `${SERVICE}`, '-g', `${SERVICE}`, restoredDir);
+  run(process.env.FIRN, 'restore', backup, '--data-dir', restoredDir);
   const restored = await startNode(scope, { dir: restoredDir, ...asService });
   assert.equal(restored.id, node.id);
   for (const { hash, bytes } of images) assert.ok(bytes.equals(await restored.getBytes(hash)));

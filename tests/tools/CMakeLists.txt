@@ -20,6 +20,10 @@ add_library(fail_flush MODULE fail_flush.c)
 target_compile_options(fail_flush PRIVATE -fno-sanitize=all)
 target_link_options(fail_flush PRIVATE -fno-sanitize=all)
 
+add_library(fail_step MODULE fail_step.c)
+target_compile_options(fail_step PRIVATE -fno-sanitize=all)
+target_link_options(fail_step PRIVATE -fno-sanitize=all)
+
 add_library(preempt MODULE preempt.c)
 target_compile_options(preempt PRIVATE -fno-sanitize=all)
 target_link_options(preempt PRIVATE -fno-sanitize=all)

@@ -102,21 +102,21 @@ static enum err check_small_file(struct restore_work *w, const char *name)
     return e == ERR_MISMATCH ? ERR_OK : e;
 }
 
-/* `folder` is NULL for the top level. */
-static enum err check_small_files(struct restore_work *w, const char *folder)
+/* `prefix` is the path of a folder with its slash, or "". */
+static enum err check_small_files(struct restore_work *w, const char *prefix)
 {
-    DIR *d = files_list(w->copy, folder != NULL ? folder : ".");
+    char name[NAME_SIZE];
     const struct dirent *ent;
     enum err e = ERR_OK, listed = ERR_OK;
+    DIR *d;
 
+    snprintf(name, sizeof name, "%s.", prefix); /* follows a volume's link */
+    d = files_list(w->copy, name);
     if (d == NULL)
         return errno == ENOENT ? ERR_OK
                                : restore_failed(w->em, "list", RESTORE_COPY);
     while (e == ERR_OK && (ent = io_read_folder(d, &listed)) != NULL) {
-        char name[NAME_SIZE];
-
-        snprintf(name, sizeof name, "%s%s%s", folder != NULL ? folder : "",
-                 folder != NULL ? "/" : "", ent->d_name);
+        snprintf(name, sizeof name, "%s%s", prefix, ent->d_name);
         e = check_small_file(w, name);
     }
     if (listed != ERR_OK)
@@ -213,9 +213,13 @@ enum err restore_check_state(struct restore_work *w)
     if (e == ERR_OK)
         e = check_db(w);
     if (e == ERR_OK)
-        e = check_small_files(w, NULL);
-    for (size_t i = 0; e == ERR_OK && i < DATA_FOLDERS; i++)
-        e = check_small_files(w, data_folders[i]);
+        e = check_small_files(w, "");
+    for (size_t i = 0; e == ERR_OK && i < DATA_FOLDERS; i++) {
+        char prefix[16];
+
+        snprintf(prefix, sizeof prefix, "%s/", data_folders[i]);
+        e = check_small_files(w, prefix);
+    }
     w->r->is_member = faccessat(w->copy, "cluster", F_OK, 0) == 0;
     return e;
 }

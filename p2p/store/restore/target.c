@@ -334,9 +334,11 @@ static enum err make_holder(const struct restore_target *t, const char *holder,
         if (e != ERR_OK)
             break;
         e = make_folder(t, volume, strrchr(link, '/') + 1, em);
-        close(volume);
         if (e == ERR_OK && symlinkat(link, dir, name) != 0)
             e = restore_failed(em, "create a link to", name);
+        if (e != ERR_OK)
+            (void)unlinkat(volume, strrchr(link, '/') + 1, AT_REMOVEDIR);
+        close(volume);
     }
     if (e == ERR_OK)
         e = flush(dir, em);

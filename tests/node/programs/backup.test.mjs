@@ -37,9 +37,9 @@ async function backup(node, dir) {
 }
 
 /** A node on a copy of the backup, as an operator restores it. */
-async function restored(t, dir, options = {}) {
+async function restored(t, dir, { flags = [], ...options } = {}) {
   const to = join(tempDir(t), 'data');
-  execFileSync('cp', ['-a', dir, to]);
+  await succeed(['restore', dir, '--data-dir', to, ...flags]);
   return startNode(t, { dir: to, ...options });
 }
 
@@ -114,9 +114,10 @@ test('every file of a node that has used every feature is copied, or listed as d
   await node.stop();
 
   const copy = async () => lines((await succeed(['backup', dir, '--data-dir', node.dir, '--json'])).out)[0];
-  assert.deepEqual((await copy()).unlisted.names, [], 'add these files to data_files in p2p/store/backup.c');
+  assert.deepEqual((await copy()).unlisted.names, [], 'add these files to data_files in p2p/store/data_files.c');
   for (const name of [...saved, readdirSync(node.dir).find((it) => it.startsWith('key.old.'))])
     assert.ok(readFileSync(join(dir, name)).equals(readFileSync(join(node.dir, name))), name);
+  await succeed(['restore', dir, '--data-dir', tempDir(t)]);
   writeFileSync(join(node.dir, 'novelty'), '');
   assert.deepEqual((await copy()).unlisted, { count: 1, names: ['novelty'] });
 });
@@ -397,8 +398,8 @@ test('a truncated or hard-linked earlier copy of a file is not taken for a compl
   const { kept, incomplete } = await backup(node, linked);
   assert.deepEqual([kept, incomplete.count], [0, 2]);
   assert.ok((await backup(node, dir)).incomplete.names.includes(truncated));
-  // A backup does not read a copy that has the right size, so the restored node must verify it.
-  const copy = await restored(t, dir);
+  // A backup does not read a copy that has the right size, so the restore must verify it.
+  const copy = await restored(t, dir, { flags: ['--force'] });
   await until('the restored node has noticed the damage', async () => await stateOf(copy, flipped) === 'partial');
 });
 

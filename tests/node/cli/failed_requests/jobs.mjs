@@ -339,6 +339,7 @@ export const READERS = [
 export const NOT_TESTED = {
   'cluster prepare': 'needs no node',
   'publisher new': 'needs no node',
+  restore: 'needs a stopped node; see programs/restore_faults.test.mjs',
   demo: 'starts its own nodes',
   mount: 'needs FUSE, and runs until it is stopped; see images/mount.test.mjs',
 };

@@ -1,10 +1,10 @@
 // Permanent changes: machines that join, retire, fail or are restored, and files that are damaged.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { succeed } from '../../../node/lib/cli.mjs';
 import { clusterOf, keysOf } from '../../../node/lib/cluster.mjs';
 import { isNotFound } from './cluster.mjs';
 import { IMAGE_SIZE } from './images.mjs';
@@ -98,7 +98,8 @@ export class Machines {
 
   /** Start a node whose disk is destroyed with a copy of the data directory `dir`. */
   async startFrom(node, dir) {
-    execFileSync('cp', ['-a', dir, node.dir]);
+    // A snapshot, or a backup, has the damage that the node had not noticed.
+    await succeed(['restore', dir, '--data-dir', node.dir, '--force']);
     await node.disk?.flush();
     await this.round.outages.start(node);
   }
