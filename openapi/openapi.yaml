@@ -9810,9 +9810,14 @@ components:
         superseded:
           type: boolean
           default: false
+          description: Also delete the values of documents whose keys another author has since changed or deleted.
+        fold:
+          type: boolean
+          default: false
           description: |
-            Also delete the values of documents whose keys another author has since changed or deleted, and fold this
-            node's tombstones without waiting for other writers. The response does not count tombstones.
+            Also fold this node's tombstones in all documents, without waiting for other writers. If a writer has
+            entries that this node has not received, a deleted key can reappear, and another key can disappear.
+            The response does not count tombstones.
     Pruned:
       type: object
       required: [blobs, bytes, items]

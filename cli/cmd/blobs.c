@@ -721,6 +721,13 @@ static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
              is_dry ? "would be deleted" : "deleted");
 }
 
+/* An older node refuses the field, so it is sent only if the option is given. */
+static bool add_flag(json_t *rq, const struct opts *o, const char *name)
+{
+    return !opts_has(o, name) ||
+           json_object_set_new(rq, name, json_true()) == 0;
+}
+
 static enum err cmd_prune(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
@@ -730,9 +737,7 @@ static enum err cmd_prune(struct cli *c, const struct opts *o,
     json_auto_t *v = NULL;
     enum err e = ERR_NOMEM;
 
-    /* A node of 0.4.0 refuses the field, so it is sent only if it is set. */
-    if (!opts_has(o, "superseded") ||
-        json_object_set_new(rq, "superseded", json_true()) == 0)
+    if (add_flag(rq, o, "superseded") && add_flag(rq, o, "fold"))
         e = api_call_slow(c, "POST", "/api/v1/storage/prune", rq, &v, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(v);
@@ -799,7 +804,9 @@ static const struct opt prune_options[] = {
     {"untagged", 0, NULL, OPT_NOTHING,
      "also delete added and sent files without a tag"},
     {"superseded", 0, NULL, OPT_NOTHING,
-     "also free old values and deleted keys of documents"},
+     "also free the superseded values of documents"},
+    {"fold", 0, NULL, OPT_NOTHING,
+     "also fold deleted keys; can change a document"},
     {0},
 };
 
@@ -944,11 +951,21 @@ const struct cmd blobs_commands[] = {
     {.name = "prune",
      .synopsis = "",
      .summary = "delete cached files to free space",
-     .help = "Delete cached files. A cached file is one that the node fetched\n"
-             "only to write it to disk or to forward it. The node also evicts\n"
-             "cached files automatically when it needs space. Files that were\n"
-             "added or tagged, or that belong to a document or a folder, are\n"
-             "kept.",
+     .help =
+         "Delete cached files. A cached file is one that the node fetched\n"
+         "only to write it to disk or to forward it. The node also evicts\n"
+         "cached files automatically when it needs space. Files that were\n"
+         "added or tagged, or that belong to a document or a folder, are\n"
+         "kept.\n"
+         "\n"
+         "Each deleted key of a document leaves a small entry. --fold "
+         "replaces\n"
+         "many such entries by one, without waiting for other writers. If a\n"
+         "writer has changes that this node has not received, a deleted key "
+         "can\n"
+         "then reappear, and another key can disappear. Run `firn docs sync` "
+         "on\n"
+         "all writers first, and do not use --fold in an unattended job.",
      .options = prune_options,
      .exec = cmd_prune},
     {0},

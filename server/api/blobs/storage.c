@@ -26,6 +26,7 @@ struct storage_job {
 struct prune_job {
     struct http_job job;
     struct store_prune how;
+    bool should_fold;
     /* ---- */
     uint64_t blobs, bytes, allocated;
     struct store_item items[STORE_PRUNED_ITEMS];
@@ -86,7 +87,7 @@ static void pruned(enum err e, const struct store_pruned *p, void *arg)
             prune->len++;
         }
     }
-    if (e == ERR_OK && job_is_open(&prune->job) && prune->how.is_superseded &&
+    if (e == ERR_OK && job_is_open(&prune->job) && prune->should_fold &&
         !prune->how.is_dry_run)
         docs_fold(prune->job.node->docs, on_folded, prune);
     else
@@ -209,6 +210,7 @@ void handle_prune(struct call *c)
         p->how.is_dry_run = json_in_is_true(&in, "dry_run");
         p->how.is_untagged = json_in_is_true(&in, "untagged");
         p->how.is_superseded = json_in_is_true(&in, "superseded");
+        p->should_fold = json_in_is_true(&in, "fold");
         if (!json_in_end(&in))
             return;
     }

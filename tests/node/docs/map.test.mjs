@@ -26,7 +26,7 @@ const values = async (doc, query) => Object.fromEntries((await list(doc, query))
 const postLines = (doc, lines, query = '') =>
   doc.node.call('POST', `${doc.path}/entries${query}`, { body: JSON.stringify(lines) });
 
-const prune = (node, more) => node.api('POST', '/storage/prune', { json: { superseded: true, ...more } });
+const prune = (node, more) => node.api('POST', '/storage/prune', { json: { superseded: true, fold: true, ...more } });
 /** The number of stored entries with this prefix, including tombstones. */
 const countStored = async ({ node, name }, prefix) => (await sql(node, `SELECT count(*) FROM doc_entries JOIN docs USING (doc)
   WHERE name = ? AND cast(key AS text) GLOB ?`, name, `${prefix}*`))[0][0];
@@ -256,13 +256,42 @@ test('a document that 0.7.0 has stored is linked, loses its deleted values, and 
   await node.stopAndRestart({ program: process.env.FIRND });
   await untilDeleted(node, [hash]);
   await prune(node, { dry_run: true });
-  await prune(node, { superseded: false });
+  await prune(node, { fold: false });
   assert.equal(await countStored(doc, 'runs/'), KEYS.length);
   await prune(node);
   assert.equal(await countStored(doc, 'runs/'), 1);
   const guest = await FirnDoc.join(guestNode, await doc.share('read'), 'old');
   await untilEqual(() => values(guest, `&author=${doc.author}`), { s: 'second', s2: 'x', token_url: 'url' });
   await until('the guest lacks no value', async () => (await guest.info()).missing === 0);
+});
+
+test('prune and a writer that is away', async (t) => {
+  const [node, other] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const jobs = Array.from({ length: 10 }, (_, i) => [`job/${i}`, 'open']);
+  const doc = await FirnDoc.create(node, 'jobs');
+  const theirs = await FirnDoc.join(other, await doc.share('write'), 'jobs');
+
+  await t.test('--superseded does not change the keys when the writer returns', async () => {
+    await other.api('POST', '/p2p/stop');
+    await doc.putAll(jobs);
+    await theirs.putAll([['job/', 'never deleted'], ['job/3', 'deleted later'], ['returned', 'yes']]);
+    await doc.delete('job/');
+    await node.succeed(['prune', '--superseded']);
+    await other.api('POST', '/p2p/start');
+    await arrives(doc, 'returned', 'yes');
+    await other.succeed(['docs', 'sync', 'jobs']);
+    await untilEqual(() => values(doc), { 'job/': 'never deleted', returned: 'yes' });
+  });
+
+  await t.test('--fold folds although the writer has left', { skip: lacking('sqlite3') }, async () => {
+    await other.succeed(['docs', 'rm', '--forget', 'jobs']);
+    await doc.putAll(jobs.map(([key, value]) => [`later/${key}`, value]));
+    await doc.delete('later/');
+    await node.succeed(['prune', '--fold', '--dry-run']);
+    assert.equal(await countStored(doc, 'later/'), jobs.length);
+    await node.succeed(['prune', '--fold']);
+    assert.equal(await countStored(doc, 'later/'), 1);
+  });
 });
 
 test('in a cluster', async (t) => {

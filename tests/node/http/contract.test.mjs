@@ -209,7 +209,7 @@ test('storage', async () => {
   const prune = `${API}/storage/prune`;
   await expect(200, 'pruneStorage', prune);
   await expect(200, 'pruneStorage', prune,
-    { json: { dry_run: true, untagged: true } });
+    { json: { dry_run: true, untagged: true, superseded: true, fold: true } });
   await refused(400, 'invalid_request', 'getStorage', `${API}/storage?x`);
   for (const json of [{ dry_run: 1 }, { untagged: null }, { all: true }])
     await refused(400, 'invalid_request', 'pruneStorage', prune, { json });

@@ -78,6 +78,9 @@ const follower = {
 
 const put = (path, body) => ({ atlas }) => atlas.api('PUT', path, { body });
 const doc = [api('POST', '/docs', { name: 'notes' }), put('/docs/notes/entries/a', '1'), put('/docs/notes/entries/ab', '2')];
+const supersededValue = [doc, async (scene) => { scene.values.hash = (await put('/docs/notes/entries/b', 'first')(scene)).hash; },
+  save('author', 'docs authors --new -q'), 'docs set notes b second --author $author'];
+const statusOfValue = { observe: async ({ atlas, values }) => [`value ${(await atlas.call('GET', `/api/v1/blobs/${values.hash}/status`)).status}`] };
 const sharedDoc = [other, 'birch: docs new notes', 'birch: docs set notes a 1', save('ticket', 'birch: docs share -q notes')];
 const keys = [cluster, put('/cluster/kv/a', '1'), put('/cluster/kv/ab', '2')];
 
@@ -164,6 +167,7 @@ export const JOBS = [
   job('rm $hash --name motd', [files, write({ copy: 'hello\n' }), 'add copy', save('hash', 'add -q motd')]),
   job('rm --force t', [files, 'add site --tag t']),
   job('prune --untagged', [files, 'add motd --tag t', 'add notes']),
+  job('prune --superseded --fold', [supersededValue], statusOfValue),
   job('uploads rm $upload', [unfinishedUpload]),
 
   job('get motd -o copy', [files, 'add motd']),

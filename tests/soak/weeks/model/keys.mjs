@@ -101,6 +101,7 @@ export class Documents {
     'docs policy': [3, (draw) => this.cluster.run(this.cluster.pick(draw),
       ['docs', 'policy', DOCUMENT, draw.chance(0.8) ? 'nothing' : 'everything'])],
     'prune --superseded': [1, (draw) => this.cluster.run(this.cluster.pick(draw), ['prune', '--superseded'])],
+    'prune --fold': [0.5, (draw) => this.#fold(draw)],
     'docs get': [1, (draw) => this.#get(draw)],
   };
   #entries = new Map(ENTRIES.map((key) => [key, new Register()]));
@@ -145,6 +146,18 @@ export class Documents {
       register.write(null, false);
       for (const value of register.possible) if (value) value.mayBeLost = true;
     }
+    return true;
+  }
+
+  /** A fold needs at least eight deleted keys. It must spare the model's key that their prefix begins with. */
+  async #fold(draw) {
+    const { cluster } = this;
+    const [node, prefix] = [cluster.pick(draw, cluster.members), `${draw.pick(ENTRIES)}/${cluster.step}/`];
+    if (!node) return false;
+    const lines = [...Array.from({ length: 10 }, (_, i) => ({ key: `${prefix}${i}`, value: 'done' })),
+      { key: prefix, delete: true, prefix: true }];
+    await cluster.run(node, ['docs', 'import', DOCUMENT], { input: JSON.stringify(lines) });
+    await cluster.run(node, ['prune', '--fold']);
     return true;
   }
 
