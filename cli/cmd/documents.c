@@ -13,6 +13,7 @@
 #include "cli/client/outfile.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/drain.h"
 #include "cli/cmd/events.h"
 #include "cli/cmd/export.h"
 #include "cli/cmd/home_relay.h"
@@ -1126,6 +1127,31 @@ static enum err cmd_docs_get(struct cli *c, const struct opts *o,
     return cli_result(e, em, "docs get %s %s", opts_arg(o, 0), opts_arg(o, 1));
 }
 
+/* ---- an empty prefix ---- */
+
+/* This is not a note, because --quiet and --json must not hide it. */
+void doc_warn_empty_prefix(const char *doc)
+{
+    fputs("Warning: an empty prefix deletes all keys of ", stderr);
+    term_put(stderr, doc);
+    fputs(" on all nodes.\n", stderr);
+}
+
+/* An unset shell variable yields an empty prefix. A script can also intend to empty the document,
+ * so only a terminal is asked. */
+static enum err confirm_prefix(const struct opts *o, const char *key,
+                               struct errmsg *em)
+{
+    if (!opts_has(o, "prefix") || *key != '\0')
+        return ERR_OK;
+    doc_warn_empty_prefix(opts_arg(o, 0));
+    if (!term_is_tty(stdin) || !term_is_tty(stderr) ||
+        cluster_confirm("Continue?"))
+        return ERR_OK;
+    err_set(em, "Nothing was changed.");
+    return ERR_CANCELLED;
+}
+
 /* ---- firn docs set ---- */
 
 static enum err put_typed(struct cli *c, const char *value, const char *path,
@@ -1187,8 +1213,11 @@ static enum err cmd_docs_set(struct cli *c, const struct opts *o,
 {
     path_auto_t p = {0};
     struct buf key;
-    enum err e = doc_key_typed(o, opts_arg(o, 1), &key, em);
+    enum err e = confirm_prefix(o, opts_arg(o, 1), em);
 
+    if (e != ERR_OK)
+        return e;
+    e = doc_key_typed(o, opts_arg(o, 1), &key, em);
     doc_entry_path(&p, opts_arg(o, 0), (struct slice){key.ptr, key.len});
     path_query(&p, "prefix", opts_has(o, "prefix") ? "true" : NULL);
     path_query(&p, "author", opts_value(o, "author"));
@@ -1257,6 +1286,12 @@ static enum err cmd_docs_rm(struct cli *c, const struct opts *o,
             "`firn docs rm --forget %s` removes the document from this node.",
             doc, shell_word(doc).text);
         return ERR_INVALID;
+    }
+    for (size_t i = 1; i < opts_args(o); i++) {
+        enum err e = confirm_prefix(o, opts_arg(o, i), em);
+
+        if (e != ERR_OK)
+            return e;
     }
     return cli_each(c, o, 1, "docs rm", delete_key);
 }
@@ -1472,7 +1507,9 @@ static const struct cmd docs_subcommands[] = {
          "The new value always replaces the current one, even if the current\n"
          "value was written by a node whose clock is ahead.\n"
          "\n"
-         "Other keys do not change, unless --prefix is given.",
+         "Other keys do not change, unless --prefix is given. With an empty\n"
+         "KEY, --prefix deletes all other keys; on a terminal, the command\n"
+         "asks first.",
      .options = set_options,
      .min_args = 2,
      .max_args = 3,
@@ -1497,7 +1534,11 @@ static const struct cmd docs_subcommands[] = {
      .help =
          "Delete each KEY on all nodes. With --prefix, also delete the longer\n"
          "keys that begin with KEY, whichever node wrote them. A key that has\n"
-         "not reached this node yet remains.",
+         "not reached this node yet remains.\n"
+         "\n"
+         "With an empty KEY, --prefix deletes all keys. The command warns "
+         "about\n"
+         "that. On a terminal, it also asks first.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -758,7 +758,8 @@ enum err cmd_docs_export(struct cli *c, const struct opts *o, struct errmsg *em)
 struct import_job {
     struct cli *c;
     const char *doc, *author;
-    bool is_prefix; /* --prefix */
+    bool is_prefix;  /* --prefix */
+    bool has_warned; /* about an empty prefix */
     struct infile in;
     struct text_in text_in;
     struct json_lines forms; /* converts `raw` to lines */
@@ -836,6 +837,15 @@ static enum err add_line(struct import_job *l)
                                     is_prefix ? ",\"prefix\":true" : "");
 }
 
+static void check_prefix(struct import_job *l)
+{
+    if (l->has_warned || l->line.is_empty || l->line.key.len > 0 ||
+        !(l->is_prefix || l->line.is_prefix))
+        return;
+    doc_warn_empty_prefix(l->doc);
+    l->has_warned = true;
+}
+
 /* Append the next line to `text`. A long line stays in `line` instead. */
 static enum err next_line(struct import_job *l)
 {
@@ -846,6 +856,8 @@ static enum err next_line(struct import_job *l)
         l->is_over = true;
         return ERR_OK;
     }
+    if (e == ERR_OK)
+        check_prefix(l);
     if (e == ERR_PARSE)
         report_line(l, l->lines.number, e, &em);
     else if (e != ERR_OK)

@@ -131,6 +131,40 @@ test('an empty variable does not cost a document', async (t) => {
   assert.equal(docs.length, 0);
 });
 
+test('an empty prefix warns a script, and asks on a terminal', async (t) => {
+  const real = await Firnd.start(t);
+  const warning = /^Warning: an empty prefix deletes all keys of notes on all nodes\./;
+  const keys = async () => (await real.api('GET', '/docs/notes/entries')).items.map(({ key }) => key);
+  const fill = () => real.succeed(['docs', 'import', 'notes'], { input: '{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n' });
+  await real.succeed(['docs', 'new', 'notes']);
+
+  for (const [words, left] of [[['rm', 'notes', 'a', ''], []], [['set', 'notes', '', 'x'], ['']]]) {
+    const args = ['docs', ...words, '--prefix', '-q'];
+    await fill();
+    const refused = await real.terminal(args, { input: 'n\n' });
+    assert.equal(refused.code, code.cancelled);
+    assert.match(refused.screen, /all keys of notes[^]*\[y\/N\]/);
+    assert.deepEqual(await keys(), ['a', 'b']);
+    assert.equal((await real.terminal(args, { input: 'y\n' })).code, code.ok);
+    assert.deepEqual(await keys(), left);
+    await fill();
+    assert.match((await real.succeed(args)).err, warning);
+    assert.deepEqual(await keys(), left);
+  }
+
+  await fill();
+  for (const words of [['set', 'notes', '', 'y'], ['rm', 'notes', ''], ['rm', '--prefix', 'notes', 'a']])
+    assert.equal((await real.succeed(['docs', ...words])).err, '');
+  const importLine = async (line, ...flags) =>
+    (await real.succeed(['docs', 'import', '-q', 'notes', ...flags], { input: `\n${JSON.stringify(line)}\n` })).err;
+  assert.equal(await importLine({ key: '', value: 'x' }), '');
+  assert.equal(await importLine({ key: 'c', value: 'x' }, '--prefix'), '');
+  assert.deepEqual(await keys(), ['', 'b', 'c']);
+  assert.match(await importLine({ key: '', value: 'x' }, '--prefix'), warning);
+  assert.match(await importLine({ key: '', delete: true, prefix: true }), warning);
+  assert.deepEqual(await keys(), []);
+});
+
 test('what is exported comes back the same, however large', async (t) => {
   const large = Buffer.alloc(5_000_000, Buffer.from([0, 1, 2, 250, 251]));
   const from = notes().put('text', 'äöü "\\\n\u2028').put(odd, odd).put('', 'e')

@@ -27,6 +27,7 @@ const largeFile = (scene) => {
   truncateSync(join(scene.dir, 'large'), 33 << 20); // resumable, but mostly a hole
 };
 const key = (scene) => { scene.values.key = newPublisher(scene).file; };
+const emptyValue = (scene) => { scene.values.empty = ''; };
 const emptyKey = { env: { FIRN_SIGNING_KEY: '' }, exit: code.failed };
 
 const declined = { when: 'not confirmed', onTerminal: true, input: 'n\n', exit: code.cancelled };
@@ -248,6 +249,8 @@ export const JOBS = [
   job('docs set notes a 3', [doc]),
   job('docs rm notes a', [doc]),
   job('docs rm notes a --prefix', [doc]),
+  job('docs rm notes $empty --prefix', [doc, emptyValue]),
+  job('docs rm notes a $empty --prefix', [doc, emptyValue], declined),
   job('docs rm notes --forget', [doc]),
   job('docs get notes a -o value', [doc, write({ value: 'older\n' })]),
   job('docs export notes -o lines', [doc, write({ lines: 'older\n' })]),
