@@ -10,6 +10,7 @@
 #include "cli/util/table.h"
 
 #define NAME_SIZE 256 /* bytes of a file name */
+#define COMMAND_SIZE (2 * NAME_SIZE)
 
 /* The search for the folder that contains a file. */
 struct folder_search {
@@ -127,28 +128,66 @@ static void note_names(const struct cli *c, const json_t *status)
     why_note_name_limit(c, count_names(status));
 }
 
-/* A node up to 0.7.0 refuses the query, and the note is then omitted. */
-static void note_shares(struct cli *c, const char *hash)
+/* Returns NULL if the request fails. A node up to 0.7.0 refuses the query. */
+static json_t *hint_shares(struct cli *c, const char *hash)
 {
-    json_auto_t *response = NULL;
     path_auto_t p = {0};
-    const json_t *shares;
 
     path_start(&p, "/api/v1/shares");
     path_query(&p, "content", hash);
-    response = api_hint(c, path_text(&p));
-    shares = json_object_get(response, "items");
+    return api_hint(c, path_text(&p));
+}
+
+static void format_revocation(const json_t *share,
+                              char out[static COMMAND_SIZE])
+{
+    char line[COMMAND_SIZE];
+
+    snprintf(line, sizeof line, "firn shares --revoke %.*s    # %s %s",
+             FILE_HASH_DIGITS, api_str(share, "id"), api_str(share, "kind"),
+             api_str(share, "name"));
+    term_clean(line, out, COMMAND_SIZE);
+}
+
+static void note_shares(struct cli *c, const char *hash)
+{
+    json_auto_t *response = hint_shares(c, hash);
+    const json_t *shares = json_object_get(response, "items");
+    char command[COMMAND_SIZE];
+
     if (json_array_size(shares) > 0)
         cli_note(c, "A ticket still delivers this content. To end that, run:");
     for (size_t i = 0; i < json_array_size(shares); i++) {
-        const json_t *share = json_array_get(shares, i);
-        char line[2 * NAME_SIZE], clean[sizeof line];
+        format_revocation(json_array_get(shares, i), command);
+        cli_note(c, "  %s", command);
+    }
+}
 
-        snprintf(line, sizeof line, "firn shares --revoke %.*s    # %s %s",
-                 FILE_HASH_DIGITS, api_str(share, "id"), api_str(share, "kind"),
-                 api_str(share, "name"));
-        term_clean(line, clean, sizeof clean);
-        cli_note(c, "  %s", clean);
+static bool hint_is_open(struct cli *c)
+{
+    json_auto_t *access = api_hint(c, "/api/v1/access");
+
+    return strcmp(api_str(access, "peers"), "anyone") == 0;
+}
+
+static void warn_about_shares(struct cli *c, const char *hash, const char *name)
+{
+    json_auto_t *response = hint_shares(c, hash);
+    const json_t *shares = json_object_get(response, "items");
+    char clean[NAME_SIZE], command[COMMAND_SIZE];
+
+    term_clean(name, clean, sizeof clean);
+    /* An open node needs no shares, so it does not know its tickets. */
+    if (json_array_size(shares) == 0 && hint_is_open(c))
+        cli_warn("The content of %s stays on this open node, so any ticket "
+                 "still delivers it.\n"
+                 "`firn ls --why %.10s` shows what keeps it.",
+                 clean, hash);
+    for (size_t i = 0; i < json_array_size(shares); i++) {
+        format_revocation(json_array_get(shares, i), command);
+        cli_warn(
+            "A ticket still delivers the content of %s. To end that, run:\n%s",
+            clean, command);
     }
 }
 
@@ -201,6 +240,9 @@ static enum err remove_one(struct cli *c, const struct opts *o,
                  "Removed the name. It is unknown whether the content stays on "
                  "the node: %.*s",
                  (int)strcspn(why.text, "\n"), why.text);
+    } else if (after != NULL && opts_has(o, "force") && (c->quiet || c->json)) {
+        /* A job that uses --force may be deleting a secret. Other quiet jobs stay silent. */
+        warn_about_shares(c, match->hash, name);
     } else if (after != NULL) {
         note_remainder(c, match->hash, name, after);
     } else if (count_names(before) > 1) {

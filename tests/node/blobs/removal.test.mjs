@@ -134,4 +134,17 @@ test('removing one reference', async (t) => {
     assert.deepEqual((await node.api('GET', '/shares')).items.map(({ name }) => name), ['unrelated']);
     assert.equal((await node.call('GET', '/api/v1/shares?content=nothing')).status, 400);
   });
+
+  await t.test('a quiet removal warns about a share only with --force', async () => {
+    const remove = async (...words) => (await node.succeed(['rm', ...words])).err;
+    for (const name of ['key1', 'key2', 'key3', 'key4', 'key5', 'key6']) await add(name, 'a private key');
+    assert.equal(await remove('-q', '--force', 'key1'), '');
+    await node.succeed(['ticket', 'key2']);
+    assert.equal(await remove('-q', 'key2'), '');
+    assert.match(await remove('--json', '--force', 'key3'), /warning: A ticket still delivers the content of key3/);
+    await node.succeed((await remove('-q', '--force', 'key4')).match(/shares --revoke \w+/)[0].split(' '));
+    await node.succeed(['access', 'anyone']);
+    assert.match(await remove('-q', '--force', 'key5'), /warning: .* open node, so any ticket still delivers it/);
+    assert.equal(await remove('-q', '--force', 'key6'), '');
+  });
 });

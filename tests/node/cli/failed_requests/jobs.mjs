@@ -166,6 +166,7 @@ export const JOBS = [
   job('rm motd', [files, 'add motd', write({ motd: 'newer\n' }), 'add motd'], { when: 'the name has two versions', exit: code.usage }),
   job('rm motd', [files, 'add motd --tag t'], { when: 'tagged', exit: code.failed }),
   job('rm $hash --name motd', [files, write({ copy: 'hello\n' }), 'add copy', save('hash', 'add -q motd')]),
+  job('rm -q --force motd', [cluster, files, write({ copy: 'hello\n' }), 'add motd copy', 'ticket motd'], { when: 'shared' }),
   job('rm --force t', [files, 'add site --tag t']),
   job('prune --untagged', [files, 'add motd --tag t', 'add notes']),
   job('prune --superseded --fold', [supersededValue], statusOfValue),
