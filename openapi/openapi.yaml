@@ -4051,6 +4051,7 @@ paths:
                   ticket: {type: string}
                   mode: {$ref: "#/components/schemas/DocCapability"}
                   id: {type: string, description: "The id of the document, by which the share is revoked."}
+                  writes_ignored: {type: boolean, description: "The ticket is a write ticket, but this node ignores the writes of non-members, because the document belongs to its cluster or to a former one."}
                   opened: {$ref: "#/components/schemas/ShareOpened"}
                   readers: {$ref: "#/components/schemas/ShareReaders"}
                   expires: {$ref: "#/components/schemas/ShareExpires"}

@@ -701,6 +701,12 @@ static enum err cmd_docs_share(struct cli *c, const struct opts *o,
         err_wrap(em, "docs share %s", opts_arg(o, 0));
         return e;
     }
+    if (api_flag(v, "writes_ignored"))
+        cli_warn("The writes of a non-member will not arrive, because %s "
+                 "belongs to a cluster.\n"
+                 "To let guests write, share a document that `firn docs new` "
+                 "has created.",
+                 opts_arg(o, 0));
     if (c->json) {
         e = cli_print_json(v);
     } else {
@@ -1578,7 +1584,10 @@ static const struct cmd docs_subcommands[] = {
          "give\n"
          "--format iroh-0.94 so that iroh can read the addresses of this "
          "node.\n"
-         "Firn reads both formats.",
+         "Firn reads both formats.\n"
+         "\n"
+         "A cluster's own documents, such as metadata, ignore the writes of\n"
+         "non-members, even with --write.",
      .options = share_options,
      .min_args = 1,
      .max_args = 1,

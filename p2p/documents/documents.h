@@ -233,6 +233,9 @@ struct doc *docs_next(const struct docs *d, size_t *it);
 ERR_RESULT enum err doc_share(const struct doc *doc, bool may_write,
                               enum node_addr_layout layout, char **out);
 
+/* Does this node store the entries of a non-member that has joined with a write ticket? */
+bool doc_accepts_guest_writes(const struct doc *doc);
+
 struct doc_info {
     struct node_id id;
     const char *name; /* "": none; borrowed */

@@ -184,6 +184,14 @@ bool members_may_write(const struct doc *doc, const struct node_id *peer)
     return is_allowed;
 }
 
+bool doc_accepts_guest_writes(const struct doc *doc)
+{
+    /* No node has this id, so it has the rights of an unknown non-member. */
+    static const struct node_id guest;
+
+    return members_may_write(doc, &guest);
+}
+
 void docs_check_access(struct docs *d)
 {
     update_topics(d);

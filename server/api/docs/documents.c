@@ -70,6 +70,7 @@ struct doc_share_job {
     /* ---- */
     char *ticket;   /* owned */
     struct hash id; /* of the document */
+    bool accepts_guest_writes;
     struct share result;
 };
 
@@ -355,8 +356,10 @@ static void share_run(void *arg)
                              : doc_share(doc, share->may_write, share->layout,
                                          &share->ticket);
 
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        share->accepts_guest_writes = doc_accepts_guest_writes(doc);
         e = open_doc(share, doc);
+    }
     job_finish(&share->job, e);
 }
 
@@ -723,10 +726,12 @@ static void share_answered(struct call *c)
     }
     reply_json(
         c, 200,
-        json_with_share(json_pack("{s:s, s:s, s:o}", "ticket", share->ticket,
-                                  "mode", share->may_write ? "write" : "read",
-                                  "id", json_hash(&share->id)),
-                        &share->result));
+        json_with_share(
+            json_pack("{s:s, s:s, s:o, s:b}", "ticket", share->ticket, "mode",
+                      share->may_write ? "write" : "read", "id",
+                      json_hash(&share->id), "writes_ignored",
+                      (int)(share->may_write && !share->accepts_guest_writes)),
+            &share->result));
 }
 
 /* Returns false for an unknown format. */

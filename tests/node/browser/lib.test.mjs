@@ -25,6 +25,7 @@ import { isSystemEvent, titleOf, withEvent, withPeerNames } from '../../../web/s
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
 import { checksumOf } from '../../../web/src/lib/checksum.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
+import { shareText } from '../../../web/src/lib/share.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
 import { isSuperseded } from '../../../web/src/lib/failures.js';
 import { findingsOfParts, headingOf, linkOf, nodeCounts, summaryOf, verdictOfOlderNode } from '../../../web/src/lib/verdict.js';
@@ -39,6 +40,12 @@ test('sizes and rates have three digits and round down', () => {
   assert.equal(size(null), 'unknown size');
   assert.equal(rate(310 * 2 ** 20, false), '310 MiB/s');
   assert.equal(rate(125_000_000, true), '1.00 Gbit/s');
+});
+
+test('a ticket whose writes are ignored says so', () => {
+  const share = { ticket: 'doc', readers: 'anyone' };
+  assert.doesNotMatch(shareText(share), /writes/);
+  assert.match(shareText({ ...share, writes_ignored: true }), /writes of a non-member will not arrive/);
 });
 
 test('a part never reads as the whole', () => {

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { startNode } from '../lib/cluster.mjs';
+import { code } from '../lib/cli.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -142,4 +143,28 @@ test('a member fetches values from a writer outside its cluster, and syncs with 
   }
   await doc.sync();
   assert.equal((await doc.syncedWith(guest.id)).error, null);
+});
+
+test("a write ticket has a warning exactly if the guest's writes are ignored", async (t) => {
+  const [node, guest] = await Promise.all([Firnd.start(t, { cluster: '' }), Firnd.start(t, { cluster: '' })]);
+  let count = 0;
+  async function check(name, isIgnored) {
+    const { out, err } = await node.succeed(['docs', 'share', '-q', '--write', name]);
+    assert.match(err, isIgnored ? /warning: The writes of a non-member will not arrive/ : /^$/);
+    const [id, key] = [await guest.quiet('docs', 'join', out.trim()), `guest${count++}`];
+    await guest.succeed(['docs', 'set', id, key, 'hello']);
+    await guest.succeed(['docs', 'sync', id]);
+    if (isIgnored) await node.fails(['docs', 'get', name, key], code.notFound, /key/);
+    else await arrives(new FirnDoc(node, name), key, 'hello');
+    return id;
+  }
+
+  await check('metadata', false);
+  await formCluster([node]);
+  await node.succeed(['docs', 'new', 'notes']);
+  await check('notes', false);
+  const id = await check('metadata', true);
+  assert.equal((await node.succeed(['docs', 'share', '-q', 'metadata'])).err, '');
+  await node.succeed(['cluster', 'leave']);
+  await check(`metadata-${id.slice(0, 10)}`, true);
 });

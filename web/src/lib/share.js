@@ -2,7 +2,8 @@
 
 /**
  * A ticket as the node issues it. An older node returns only `ticket`.
- * @typedef {{ ticket: string, readers?: Rest.ShareReaders, expires?: string | null }} Share
+ * @typedef {{ ticket: string, readers?: Rest.ShareReaders, expires?: string | null,
+ *   writes_ignored?: boolean }} Share
  */
 
 /** @type {(time: string) => string} */
@@ -21,4 +22,5 @@ export function readersText({ readers, expires }) {
 
 /** readersText(), plus where to revoke the share. @type {(share: Share) => string} */
 export const shareText = (share) =>
+  (share.writes_ignored ? 'The writes of a non-member will not arrive, because the document belongs to a cluster. ' : '') +
   readersText(share) + (share.expires ? ' You can revoke the share under Access.' : '');
