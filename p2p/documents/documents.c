@@ -109,26 +109,6 @@ void docs_own_addrs(const struct docs *d, struct node_addr *node)
             return;
 }
 
-static void parse_addrs(const char *text, struct node_addr *node)
-{
-    char one[ADDR_TEXT_SIZE];
-    struct addr a;
-
-    while (*text != '\0') {
-        size_t len = strcspn(text, " ");
-
-        if (len < sizeof one) {
-            memcpy(one, text, len);
-            one[len] = '\0';
-            if (addr_parse(one, &a, NULL) == ERR_OK &&
-                node_addr_add(node, &a) != ERR_OK)
-                return;
-        }
-        text += len;
-        text += *text == ' ';
-    }
-}
-
 /* ---- one document ------------------------------------------------------*/
 
 struct doc *doc_new(struct docs *d, const struct doc_row *row)
@@ -201,7 +181,7 @@ static void add_known(struct doc *doc)
         if (members_skips_gossip(doc, &doc->known[i].id))
             continue;
         node_addr_init(&at, &doc->known[i].id);
-        parse_addrs(doc->known[i].addrs, &at);
+        partner_row_read_addrs(&doc->known[i], &at);
         live_add_peer(doc, &at);
         partners_sync_at(doc, &at, partner_row_is_origin(&doc->known[i]));
     }

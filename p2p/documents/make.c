@@ -1,7 +1,8 @@
 /* Making, joining, sharing and deleting documents.
  *
  *     docs_create: random key ─┐
- *     docs_join: ticket ───────┴> making_start -> key file, row (store thread)
+ *     docs_join: ticket ───────┴> making_start -> key file, row, the ticket's
+ *                                 nodes (store thread)
  *                                 -> table -> topic and first sync -> done
  *     docs_delete: out of the table -> row marked "deleted" -> entries, in
  *                                 steps -> key file -> done
@@ -28,7 +29,7 @@ struct making {
     struct key key;
     bool has_key, is_new;
     const char *shared;
-    struct node_addr nodes[DOC_TICKET_NODES];
+    struct node_addr nodes[DOC_TICKET_NODES]; /* without this node */
     size_t nodes_len;
     struct errmsg em;
     enum err e;
@@ -48,8 +49,8 @@ static void finish_making(struct making *m, enum err e, struct doc *doc)
 static void add_nodes(const struct making *m, struct doc *doc)
 {
     for (size_t i = 0; i < m->nodes_len; i++) {
-        if (node_id_equal(&m->nodes[i].id, &m->docs->cfg.self))
-            continue;
+        (void)partner_rows_add_origin(doc->known, &doc->known_len,
+                                      &m->nodes[i]);
         live_add_peer(doc, &m->nodes[i]);
         partners_sync_at(doc, &m->nodes[i], true);
     }
@@ -115,6 +116,23 @@ static void on_made(enum err e, void *arg)
     finish_making(m, e, doc);
 }
 
+/* The node may restart before its first sync, and then knows no other way to find the document. */
+static enum err save_origins(struct db *db, const struct making *m)
+{
+    struct doc_peer rows[DOC_PEERS];
+    size_t len = 0;
+    enum err e = doc_peer_list(db, m->row.number, rows, &len);
+
+    for (size_t i = 0; i < m->nodes_len && e == ERR_OK; i++) {
+        const struct doc_peer *row =
+            partner_rows_add_origin(rows, &len, &m->nodes[i]);
+
+        if (row != NULL)
+            e = doc_peer_save(db, m->row.number, row);
+    }
+    return e;
+}
+
 static enum err make_step(struct db *db, void *arg)
 {
     struct making *m = arg;
@@ -122,7 +140,9 @@ static enum err make_step(struct db *db, void *arg)
 
     if (m->has_key && m->shared == NULL)
         e = keyring_save(m->dir, KEYRING_DOC, &m->key, &m->em);
-    return e == ERR_OK ? doc_save(db, &m->row) : e;
+    if (e == ERR_OK)
+        e = doc_save(db, &m->row);
+    return e == ERR_OK ? save_origins(db, m) : e;
 }
 
 static void set_row(struct making *m, const struct making_config *cfg)
@@ -165,10 +185,9 @@ void making_start(struct docs *d, const struct making_config *cfg,
     if (m->has_key)
         m->key = *cfg->key;
     m->shared = cfg->shared;
-    m->nodes_len =
-        cfg->nodes_len < DOC_TICKET_NODES ? cfg->nodes_len : DOC_TICKET_NODES;
-    if (m->nodes_len > 0)
-        memcpy(m->nodes, cfg->nodes, m->nodes_len * sizeof *m->nodes);
+    for (size_t i = 0; i < cfg->nodes_len && i < DOC_TICKET_NODES; i++)
+        if (!node_id_equal(&cfg->nodes[i].id, &d->cfg.self))
+            m->nodes[m->nodes_len++] = cfg->nodes[i];
     store_step(d->cfg.store, STORE_WRITE, make_step, on_made, m);
 }
 

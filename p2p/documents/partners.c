@@ -259,6 +259,48 @@ static void format_addrs(const struct node_addr *at, struct doc_peer *out)
     }
 }
 
+void partner_row_read_addrs(const struct doc_peer *row, struct node_addr *node)
+{
+    const char *text = row->addrs;
+    char one[ADDR_TEXT_SIZE];
+    struct addr a;
+
+    while (*text != '\0') {
+        size_t len = strcspn(text, " ");
+
+        if (len < sizeof one) {
+            memcpy(one, text, len);
+            one[len] = '\0';
+            if (addr_parse(one, &a, NULL) == ERR_OK &&
+                node_addr_add(node, &a) != ERR_OK)
+                return;
+        }
+        text += len;
+        text += *text == ' ';
+    }
+}
+
+const struct doc_peer *
+partner_rows_add_origin(struct doc_peer rows[static DOC_PEERS], size_t *len,
+                        const struct node_addr *node)
+{
+    struct node_addr at = *node;
+    size_t i = 0;
+
+    while (i < *len && !node_id_equal(&rows[i].id, &node->id))
+        i++;
+    if (i == DOC_PEERS)
+        return NULL;
+    /* With `used_ms` 0, the row is the first to be displaced, and the first sync saves it again. */
+    if (i == *len)
+        rows[(*len)++] = (struct doc_peer){.id = node->id};
+    /* The ticket can be older than the saved addresses. */
+    partner_row_read_addrs(&rows[i], &at);
+    rows[i].addrs[0] = '\0';
+    format_addrs(&at, &rows[i]);
+    return &rows[i];
+}
+
 /* The most recent one first, as in the store. */
 static void note_known(struct doc *doc, const struct doc_peer *peer)
 {

@@ -67,6 +67,13 @@ void partners_sync_at(struct doc *doc, const struct node_addr *node,
 
 /* Was the node an origin when this row was saved? */
 bool partner_row_is_origin(const struct doc_peer *row);
+/* Add the addresses of this row to `node`. */
+void partner_row_read_addrs(const struct doc_peer *row, struct node_addr *node);
+/* [any] Enter the node of a ticket as an origin among the `*len` saved peers of a document. Returns its
+ * row, or NULL if all rows belong to other nodes. */
+const struct doc_peer *
+partner_rows_add_origin(struct doc_peer rows[static DOC_PEERS], size_t *len,
+                        const struct node_addr *node);
 /* Has this node joined the document with a ticket that names `id`? The cluster's documents need no
  * ticket, so they have no origin. */
 bool partners_is_origin(const struct doc *doc, const struct node_id *id);

@@ -168,3 +168,18 @@ test("a write ticket has a warning exactly if the guest's writes are ignored", a
   await node.succeed(['cluster', 'leave']);
   await check(`metadata-${id.slice(0, 10)}`, true);
 });
+
+test('a document that was joined while its sharer was offline syncs after a restart', async (t) => {
+  const [sharer, guest] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const theirs = await FirnDoc.create(sharer, 'notes');
+  await theirs.put('greeting', 'hello');
+  const ticket = await theirs.share('write');
+  await sharer.stop();
+  const ours = await FirnDoc.join(guest, ticket, 'notes');
+  await guest.killAndRestart();
+  assert.equal((await ours.info()).last_sync, null);
+  await ours.put('answer', 'hi');
+  await sharer.restart({ samePort: true });
+  await arrives(ours, 'greeting', 'hello');
+  await arrives(theirs, 'answer', 'hi');
+});

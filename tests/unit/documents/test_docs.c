@@ -599,3 +599,27 @@ TEST(docs, a_peer_that_always_says_it_has_news_is_believed_ever_less)
     live_node_close(&b);
     world_close(&w);
 }
+
+TEST(docs, the_node_of_a_ticket_displaces_no_saved_peer)
+{
+    struct doc_peer rows[DOC_PEERS] = {
+        {.id = {{1}}, .addrs = "guest 192.0.2.1:1", .used_ms = 7}};
+    struct node_addr node;
+    struct addr moved;
+    size_t len = 1;
+
+    node_addr_init(&node, &rows[0].id);
+    CHECK_OK(addr_parse("192.0.2.2:2", &moved, NULL));
+    CHECK_OK(node_addr_add(&node, &moved));
+    CHECK(partner_rows_add_origin(rows, &len, &node) == &rows[0]);
+    CHECK(len == 1 && rows[0].used_ms == 7 && partner_row_is_origin(&rows[0]));
+    CHECK(strcmp(rows[0].addrs, "192.0.2.1:1 192.0.2.2:2") == 0);
+    for (size_t i = 1; i < DOC_PEERS; i++) {
+        node.id.b[0]++;
+        CHECK(partner_rows_add_origin(rows, &len, &node) == &rows[i]);
+        CHECK(rows[i].used_ms == 0);
+    }
+    node.id.b[0]++;
+    CHECK(partner_rows_add_origin(rows, &len, &node) == NULL);
+    CHECK(len == DOC_PEERS);
+}
