@@ -12,6 +12,7 @@
 #include "cli/client/infile.h"
 #include "cli/client/outfile.h"
 #include "cli/client/peer.h"
+#include "cli/client/problems.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/drain.h"
 #include "cli/cmd/events.h"
@@ -808,6 +809,23 @@ static enum err make_body(struct cli *c, const char *peer, json_t **out,
     return *out != NULL ? ERR_OK : ERR_NOMEM;
 }
 
+/* Replace the usual advice, `firn connect`: a link does not tell the node who has a document. */
+static void advise_joining(const struct cli *c, struct errmsg *em)
+{
+    const char *usual = problem_advice("peer_unreachable");
+    char *at = strstr(em->text, usual);
+    struct errmsg details;
+
+    if (strcmp(c->problem, "peer_unreachable") != 0 || at == NULL)
+        return;
+    err_set(&details, "%s", at + strlen(usual));
+    *at = '\0';
+    err_append(em,
+               "Run `firn docs share` on another node that has the document,\n"
+               "and `firn docs join TICKET` here.%s",
+               details.text);
+}
+
 static enum err sync_now(struct cli *c, const char *path, const char *peer,
                          json_t **out, struct errmsg *em)
 {
@@ -816,6 +834,8 @@ static enum err sync_now(struct cli *c, const char *path, const char *peer,
 
     if (e == ERR_OK)
         e = api_call_slow(c, "POST", path, body, out, em);
+    if (e != ERR_OK && peer == NULL)
+        advise_joining(c, em);
     return e;
 }
 

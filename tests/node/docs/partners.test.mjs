@@ -183,3 +183,12 @@ test('a document that was joined while its sharer was offline syncs after a rest
   await arrives(ours, 'greeting', 'hello');
   await arrives(theirs, 'answer', 'hi');
 });
+
+test('a sync without a known peer advises a ticket, which helps', async (t) => {
+  const [creator, guest] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const doc = await FirnDoc.create(creator, 'notes');
+  await creator.fails(['docs', 'sync', 'notes'], code.timeout, /^(?![^]*firn connect)[^]*`firn docs join TICKET` here/);
+  const theirs = await FirnDoc.join(guest, await doc.share('read'), 'notes');
+  await creator.succeed(['docs', 'join', await theirs.share('read')]);
+  await creator.succeed(['docs', 'sync', 'notes']);
+});
