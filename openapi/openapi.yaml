@@ -10906,7 +10906,7 @@ components:
         entries_out: {type: integer, format: int64, minimum: 0}
         bytes_in: {$ref: "#/components/schemas/Bytes"}
         bytes_out: {$ref: "#/components/schemas/Bytes"}
-        conflicts: {type: integer, format: int64, minimum: 0, description: Number of entries from the peer that were older than the local entries.}
+        conflicts: {type: integer, format: int64, minimum: 0, description: Number of entries from the peer that were older than a local entry of the same author. Conflicts between different authors are not counted.}
         refused: {type: integer, format: int64, minimum: 0, description: Number of forged or malformed entries from the peer.}
         last: {type: [string, "null"], format: date-time}
         last_ok: {type: [string, "null"], format: date-time}

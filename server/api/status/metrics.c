@@ -597,7 +597,8 @@ static void metrics_docs(struct metrics *m, const struct docs_stats *s)
     add_syncs(m, s);
     metrics_counter(
         m, "firn_docs_conflicts_total",
-        "Document entries received that were older than the local entry.",
+        "Document entries received that were older than a local entry of the "
+        "same author. Conflicts between different authors are not counted.",
         s->conflicts);
     metrics_counter(m, "firn_docs_refused_total",
                     "Document entries received that were forged or malformed.",
