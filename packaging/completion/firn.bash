@@ -32,7 +32,7 @@ _firn()
         ticket) kind=things; options=" --named --endpoint --sequence --url --node --json --quiet --verbose --help " ;;
         verify) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         providers) kind=things; options=" --timeout --owner --url --node --json --quiet --verbose --help " ;;
-        prune) kind=nothing; options=" --dry-run --untagged --superseded --url --node --json --quiet --verbose --help " ;;
+        prune) kind=nothing; options=" --dry-run --untagged --superseded --fold --url --node --json --quiet --verbose --help " ;;
         shares) kind=nothing; options=" --revoke --url --node --json --quiet --verbose --help " ;;
         uploads) kind=uploads-commands; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
