@@ -43,9 +43,9 @@ test('sizes and rates have three digits and round down', () => {
 });
 
 test('a ticket whose writes are ignored says so', () => {
-  const share = { ticket: 'doc', readers: 'anyone' };
-  assert.doesNotMatch(shareText(share), /writes/);
-  assert.match(shareText({ ...share, writes_ignored: true }), /writes of a non-member will not arrive/);
+  const issued = { ticket: 'doc', readers: 'anyone' };
+  assert.doesNotMatch(shareText(issued), /writes/);
+  assert.match(shareText({ ...issued, writes_ignored: true }), /writes of a non-member will not arrive/);
 });
 
 test('a part never reads as the whole', () => {
