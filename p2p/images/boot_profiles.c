@@ -24,7 +24,7 @@
 /* A smaller profile was probably recorded for a tool such as nbdinfo, so a larger one replaces it. */
 #define PROBE_BYTES (1u << 20)
 
-/* An image from which a VM is booting. */
+/* An image that VMs are reading. */
 struct recorded_boot {
     struct hash hash;
     struct boot_recorder recorder;
@@ -32,6 +32,7 @@ struct recorded_boot {
     uint64_t known_bytes; /* of the profile that the catalogue already had */
     uint64_t since_ms;
     uint64_t published; /* recorder.count when the profile was last published */
+    bool has_start;     /* the recording has been counted as a boot */
 };
 
 struct boot_profiles {
@@ -226,7 +227,7 @@ static void on_prefetch_base(enum err e, const struct hash *base, bool is_local,
     free(f);
 }
 
-/* Called when a VM starts from an image whose boot is not already being recorded. */
+/* Called once for each recording in which a VM starts. */
 static void note_start(struct boot_profiles *b, const struct image *im)
 {
     struct catalogue *c = b->cfg.catalogue;
@@ -245,10 +246,9 @@ static void note_start(struct boot_profiles *b, const struct image *im)
 }
 
 void boot_profiles_read(struct boot_profiles *b, const struct image *im,
-                        uint64_t offset, uint64_t len, bool is_local,
-                        const struct hash *base)
+                        uint64_t offset, uint64_t len, bool is_start,
+                        bool is_local, const struct hash *base)
 {
-    bool is_first = map_get(&b->images, &im->hash) == NULL;
     struct recorded_boot *w = watch_boot(b, &im->hash);
     uint64_t now = loop_now_ms(b->cfg.loop);
 
@@ -256,8 +256,10 @@ void boot_profiles_read(struct boot_profiles *b, const struct image *im,
     b->stats.misses += !is_local;
     if (w == NULL)
         return;
-    if (is_first)
+    if (is_start && !w->has_start) {
+        w->has_start = true;
         note_start(b, im);
+    }
     if (!timer_is_active(b->timer))
         timer_start_repeat(b->timer, TICK_MS);
     if (!is_local &&

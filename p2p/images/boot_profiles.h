@@ -56,9 +56,10 @@ struct boot_profiles_stats {
 void boot_profiles_get_stats(const struct boot_profiles *b,
                              struct boot_profiles_stats *out);
 
-/* Record that a VM reads `len` bytes of its disk. If `is_local` is false, this node has no part
+/* Record that a VM reads `len` bytes of its disk. Only a read with `is_start` counts as a boot for
+ * prefetching, because running VMs read too. If `is_local` is false, this node has no part
  * of the disk, and the function starts a transfer. `base` becomes the transfer's base (see
  * transfer.h) and may be NULL. */
 void boot_profiles_read(struct boot_profiles *b, const struct image *im,
-                        uint64_t offset, uint64_t len, bool is_local,
-                        const struct hash *base);
+                        uint64_t offset, uint64_t len, bool is_start,
+                        bool is_local, const struct hash *base);

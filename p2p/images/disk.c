@@ -71,11 +71,13 @@ void disk_resolve(struct disk *d)
     catalogue_sync(d->modules.catalogue, on_synced, d);
 }
 
-void disk_note_read(const struct disk *d, uint64_t offset, uint64_t len)
+void disk_note_read(const struct disk *d, uint64_t offset, uint64_t len,
+                    bool is_start)
 {
     if (d->is_listed)
         boot_profiles_read(d->modules.profiles, &d->image, offset, len,
-                           d->is_local, d->has_base ? &d->base : NULL);
+                           is_start, d->is_local,
+                           d->has_base ? &d->base : NULL);
 }
 
 void disk_verify_holes(struct blob *b, uint64_t begin, uint64_t end)

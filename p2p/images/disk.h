@@ -49,8 +49,9 @@ struct disk {
 void disk_resolve(struct disk *d);
 
 /* Record a read in the boot profile. If no part of the disk is local, start its transfer with the
- * ranges of the profile first. `len` may be 0. */
-void disk_note_read(const struct disk *d, uint64_t offset, uint64_t len);
+ * ranges of the profile first. `len` may be 0. `is_start`: the read shows that a VM is starting. */
+void disk_note_read(const struct disk *d, uint64_t offset, uint64_t len,
+                    bool is_start);
 
 /* [worker] Hash the held groups of [begin, end) that are holes, so that blob_find_run() reports
  * them as zeros. A hole alone proves nothing, because missing and lost groups are holes too. After

@@ -58,6 +58,7 @@ void disk_use_renew(struct disk_use *u, uint64_t client, uint64_t now_ms)
         if (u->handles[i].client == client ||
             u->handles[i].renewed_ms < u->handles[at].renewed_ms)
             at = i;
+    u->has_unread_handle |= u->handles[at].client != client;
     u->handles[at].client = client;
     u->handles[at].renewed_ms = now_ms;
 }
@@ -69,6 +70,7 @@ void disk_use_release(struct disk_use *u, uint64_t client, uint64_t now_ms)
             continue;
         u->handles[i].client = u->handles[i].renewed_ms = 0;
         u->closed_ms = now_ms;
+        u->has_unread_handle = false;
     }
 }
 
@@ -76,6 +78,7 @@ void disk_use_release(struct disk_use *u, uint64_t client, uint64_t now_ms)
  * the handle. Those reads must not count for a day. */
 void disk_use_read(struct disk_use *u, uint64_t now_ms)
 {
+    u->has_unread_handle = false;
     if (time_left(u->saved.read_ms, USE_HOUR_MS, now_ms) > 0 ||
         u->saved.has_handles)
         return;

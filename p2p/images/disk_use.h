@@ -53,6 +53,7 @@ struct use_saved {
 struct disk_use {
     struct use_report report; /* as of the latest disk_use_update() */
     struct use_saved saved;
+    bool has_unread_handle; /* no read has followed the newest handle */
     /* The remaining fields are private. */
     uint64_t connections, closed_ms;
     struct {

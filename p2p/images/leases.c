@@ -440,6 +440,14 @@ void leases_note_read(struct leases *l, const struct disk_address *a)
     update_use(l, lease);
 }
 
+bool leases_has_unread_handle(const struct leases *l,
+                              const struct disk_address *a)
+{
+    const struct lease *lease = find_lease(l, a);
+
+    return lease != NULL && lease->use.has_unread_handle;
+}
+
 void leases_stop(struct leases *l)
 {
     struct lease *lease;

@@ -124,6 +124,10 @@ void leases_release(struct leases *l, const struct disk_address *a,
 /* A client has read the disk over HTTP. */
 void leases_note_read(struct leases *l, const struct disk_address *a);
 
+/* Has a client created a handle since the latest leases_note_read()? */
+bool leases_has_unread_handle(const struct leases *l,
+                              const struct disk_address *a);
+
 /* Call this when the node begins to stop. Connections that end afterwards were cut off by the
  * node, so their disks remain in use. `l` may be NULL. */
 void leases_stop(struct leases *l);

@@ -243,7 +243,7 @@ void nbd_export_use(struct nbd_conn *c)
     leases_open(d->modules.leases, &d->address);
     store_count_request(d->modules.store, b != NULL && blob_is_complete(b));
     if (!d->is_local)
-        disk_note_read(d, 0, 0);
+        disk_note_read(d, 0, 0, false);
 }
 
 void nbd_export_close(struct nbd_conn *c)

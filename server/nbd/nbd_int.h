@@ -63,6 +63,7 @@ struct nbd_export {
     struct blob *blob; /* own reference; NULL until a part is local */
     uint64_t size;
     struct nbd_fetch size_fetch;
+    bool was_read;
 };
 
 struct nbd_conn {

@@ -330,7 +330,10 @@ enum err nbd_request_start(struct nbd_conn *c, const struct nbd_request *rq)
     };
     list_push_back(&c->ready, &t->node);
     c->requests++;
-    if (rq->type == NBD_CMD_READ && t->error == NBD_OK)
-        disk_note_read(&c->export.disk, rq->offset, rq->len);
+    if (rq->type == NBD_CMD_READ && t->error == NBD_OK) {
+        disk_note_read(&c->export.disk, rq->offset, rq->len,
+                       !c->export.was_read);
+        c->export.was_read = true;
+    }
     return ERR_OK;
 }

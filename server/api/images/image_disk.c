@@ -26,6 +26,17 @@ struct disk_job {
 
 /* ---- on the loop --------------------------------------------------------*/
 
+/* HTTP has no connection for each VM, but a boot begins with the first sector or the header of the
+ * file. Under a mount, the page cache may serve those bytes, so a new handle marks a start too. */
+static bool is_start(const struct disk_job *job, uint64_t offset)
+{
+    const struct disk *d = &job->disk;
+
+    return !job->is_head &&
+           (offset == 0 ||
+            leases_has_unread_handle(d->modules.leases, &d->address));
+}
+
 static void note_read(const struct disk_job *job)
 {
     const struct disk *d = &job->disk;
@@ -33,9 +44,10 @@ static void note_read(const struct disk_job *job)
 
     if (byte_ranges_parse(job->get.range, d->image.size, &r) ==
         BYTE_RANGES_SOME)
-        disk_note_read(d, r.at[0].begin, r.at[0].end - r.at[0].begin);
+        disk_note_read(d, r.at[0].begin, r.at[0].end - r.at[0].begin,
+                       is_start(job, r.at[0].begin));
     else if (!d->is_local)
-        disk_note_read(d, 0, 0);
+        disk_note_read(d, 0, 0, is_start(job, 0));
 }
 
 static bool has_holder(const struct blob_open_job *get)

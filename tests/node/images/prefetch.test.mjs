@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('prefetching survives a restart, a crash and new versions', async (t) => {
@@ -54,4 +55,29 @@ test('prefetching survives a restart, a crash and new versions', async (t) => {
   await host.restart({ samePort: true });
   await host.untilLogged(/boot-sequences/);
   assert.deepEqual(await boot(web), web.bytes.subarray(0, 512));
+});
+
+test('a start counts as a boot, and the reads of a running VM do not', async (t) => {
+  const node = await startWithNbd(t);
+  const images = {};
+  for (const name of ['http', 'nbd', 'mount', 'running', 'probed', 'last']) images[name] = await node.addImage(`${name}:1`);
+  const read = (name, offset, method = 'GET') =>
+    node.call(method, `/api/v1/images/${name}/1/disk?hash=${images[name].hash}`, { headers: { range: `bytes=${offset}-${offset + 511}` } });
+
+  // The VMs that have been running on these images do not hide the later starts.
+  for (const name of ['mount', 'nbd', 'http']) await read(name, 4096);
+  await read('http', 0);
+  await read('running', 4096);
+  await read('probed', 0, 'HEAD');
+  const connection = await NbdClient.open(t, node.socket, 'nbd:1');
+  await connection.read(4096, 512);
+  await read('http', 0);
+  await node.api('PUT', `/images/mount/1/open?hash=${images.mount.hash}&client=mount`);
+  await read('mount', 4096);
+  await connection.read(8192, 512);
+  await read('last', 0);
+
+  await node.stop();
+  const sequences = readFileSync(join(node.dir, 'boot-sequences'), 'utf8').trim().split('\n').slice(1);
+  assert.deepEqual(sequences, ['http nbd latest 1', 'nbd mount latest 1', 'mount last latest 1']);
 });
