@@ -309,6 +309,8 @@ async function images({ laptop, birch, hazel, ivy }) {
   await laptop.prepare('for n in 1 2 3 4 5; do seq $n 9000 >$n.raw; truncate -s 64K $n.raw; done');
   await laptop.run('firn images add base:1 5.raw --os linux --arch amd64 --label team=web');
   await laptop.request('PUT /images/base/2', { body: 'a small disk' });
+  await laptop.request('PUT /images/base/2', { body: 'a small disk' });
+  await laptop.request('PUT /images/base/2', { body: 'another disk', expect: 409 });
   await laptop.run('firn images add base:1 2.raw', { expect: code.failed });
   await laptop.run('cat 5.raw | firn images add base:1 -');
   await laptop.run('firn images promote base:1 stable');
@@ -488,6 +490,7 @@ async function overlays({ laptop, job, birch, hazel }) {
   await hazel.until('/images/vm/3');
   await hazel.run(`firn images show vm:3 | ${WITHOUT_TRAFFIC}`, { converges, growing: ['out'] });
   await birch.run('firn images overlay --unregister build.qcow2');
+  await hazel.run('firn images overlay --temporary vm:3 scratch.qcow2 && rm scratch.qcow2');
   await hazel.prepare('rm vm.qcow2');
 }
 
@@ -504,6 +507,7 @@ async function restart({ laptop, job, atlas, hazel, ivy }) {
   await job.run('firn images rm vm:1');
   await laptop.until('/overlays?doubtful=true', ({ items }) => items[0]?.holder);
   await laptop.run('firn images ls --doubtful', { ignored: columns(0) });
+  await laptop.run('firn docs ls -q image-catalogue | grep ^doubt/');
   for (const [node, client] of [[ivy, ivy], [atlas, laptop]]) {
     await client.prepare('date -u +%FT%T.%3NZ >stopped');
     await node.restart();
