@@ -8,7 +8,7 @@
  * One idempotent pass derives all other state from these leases and from the catalogue. The
  * pass runs after each change and every RECONCILE_MS:
  *
- *     drop expired leases -> save the file
+ *     drop expired leases -> save the file -> raise doubts for the overlays that the node has lost
  *     -> publish the leases as entries lease/NAME/VERSION/HASH/NODE/
  *     -> turn the doubts of leases, and the orphans, into entries (lifecycle/doubts.h, orphans.h)
  *     -> of the leased blobs and the bases of overlays that are no longer in the catalogue, tag
@@ -77,6 +77,9 @@ struct leases {
      * arrive after the removal. Maps a hash to the wall-clock time of the release. */
     struct map former_replicas;
     struct store_watcher watcher;
+    /* The bases whose overlays this process has known, as a set of address_id(). It tells a
+     * registration that has ended from one that was lost; see doubt_lost_overlays(). */
+    struct map familiar_bases;
 
     uint64_t changes; /* counter of changes to `own` */
     uint64_t saving;  /* value of `changes` when `text` was built */
@@ -594,17 +597,32 @@ static void write_entry(struct leases *l, const char *key, const char *json)
     catalogue_write(l->cfg.catalogue, key, json, end_call, l);
 }
 
-/* A consumer cannot publish its registrations, so its lease reports them. */
-static bool reports_overlay(const struct leases *l,
-                            const struct disk_address *a)
+static bool has_registration(const struct leases *l,
+                             const struct disk_address *a)
 {
     const struct overlay_filter f = {.name = a->name,
                                      .version = a->version,
                                      .hash = &a->hash,
                                      .is_own = true};
 
-    return catalogue_is_consumer(l->cfg.catalogue) &&
-           next_overlay(l, f, &(size_t){0}) != NULL;
+    return next_overlay(l, f, &(size_t){0}) != NULL;
+}
+
+/* A consumer cannot publish its registrations, so its lease reports them. */
+static bool reports_overlay(const struct leases *l,
+                            const struct disk_address *a)
+{
+    return catalogue_is_consumer(l->cfg.catalogue) && has_registration(l, a);
+}
+
+/* If memory runs out, the base may become doubtful without need. */
+static void add_familiar_base(struct leases *l, struct disk_address a)
+{
+    struct hash id;
+
+    a.has_hash = true;
+    address_id(&a, &id);
+    (void)!map_set(&l->familiar_bases, &id, l);
 }
 
 static bool reports_doubt(const struct leases *l, const struct lease *lease)
@@ -656,6 +674,11 @@ static void publish_lease(struct leases *l, struct lease *lease)
     r = map_get(&l->cfg.catalogue->by_key, &id);
     if (r != NULL && !r->is_read)
         r = NULL;
+    /* Without a current read, only this report keeps a removed base until its doubt is recorded. */
+    has_overlay |=
+        has_doubt && r != NULL && r->has_overlay && !is_current(lease->read_ms);
+    if (has_overlay)
+        add_familiar_base(l, *a);
     if (r != NULL && r->use.used_ms > use.used_ms &&
         r->use.used_ms <= clock_wall_ms())
         use.used_ms = r->use.used_ms;
@@ -690,17 +713,70 @@ static bool is_obsolete(const struct leases *l,
                               clock_wall_ms()) == 0);
 }
 
+static void delete_entry(struct leases *l, const struct catalogue_record *r)
+{
+    struct disk_address a =
+        make_address(r->image.name, r->image.version, &r->image.hash);
+    struct hash id;
+
+    address_id(&a, &id);
+    map_remove(&l->familiar_bases, &id);
+    write_entry(l, r->key, NULL);
+}
+
+/* Will a lease of this content be published, under either of its addresses? */
+static bool has_current_lease(const struct leases *l, struct disk_address a)
+{
+    const struct lease unused = {.address = a};
+    const struct lease *lease = find_lease(l, &a);
+    const struct lease *twin = find_twin(l, &unused);
+
+    return (lease != NULL && is_current(lease->read_ms)) ||
+           (twin != NULL && is_current(twin->read_ms));
+}
+
+/* A consumer that was restored from a backup lacks its later registrations, although their overlays
+ * may still exist. Only its own reports show them. Such a report protects the base until it expires
+ * or a read replaces it, and a doubt must then take its place. */
+static void doubt_lost_overlays(struct leases *l)
+{
+    const struct catalogue_record *r;
+
+    for (size_t it = 0; (r = next_entry(l, &it)) != NULL;) {
+        struct disk_address a;
+        struct hash id;
+
+        if (!r->has_overlay || r->has_doubt ||
+            !node_id_equal(&r->node, &l->cfg.self))
+            continue;
+        a = make_address(r->image.name, r->image.version, &r->image.hash);
+        address_id(&a, &id);
+        if (map_get(&l->familiar_bases, &id) != NULL ||
+            has_registration(l, &a) ||
+            (is_current(r->read_ms) && !has_current_lease(l, a)))
+            continue;
+        log_warn(LOG_IMAGES,
+                 "this node has lost the registration of an overlay of %s:%s, "
+                 "as after a restore, so that base is doubtful; register the "
+                 "overlay again with `firn images overlay --register`",
+                 a.name, a.version);
+        add_familiar_base(l, a);
+        leases_raise_doubt(l, a.name, a.version, &a.hash);
+    }
+}
+
 static void publish_leases(struct leases *l)
 {
     const struct catalogue_record *r;
     struct lease *lease;
     size_t it = 0;
 
+    doubt_lost_overlays(l);
     /* Deletions come first, because a current lease may have the same key as an expired
      * entry. */
     while (l->is_sweep_due && (r = next_entry(l, &it)) != NULL)
         if (node_id_equal(&r->node, &l->cfg.self) && is_obsolete(l, r))
-            write_entry(l, r->key, NULL);
+            delete_entry(l, r);
     l->is_sweep_due = false;
     for (it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
         if (is_current(lease->read_ms) || reports_doubt(l, lease))
@@ -1333,6 +1409,17 @@ enum err leases_acquire(struct leases *l, struct disk_address *a,
 
 /* ---- opening, closing ---------------------------------------------------- */
 
+/* A registration can end before the first pass, for example if its file was deleted while the node
+ * was off. */
+static void add_registered_bases(struct leases *l)
+{
+    const struct overlay_filter own = {.is_own = true};
+    const struct registered_overlay *r;
+
+    for (size_t it = 0; (r = next_overlay(l, own, &it)) != NULL;)
+        add_familiar_base(l, make_address(r->name, r->version, &r->hash));
+}
+
 enum err leases_new(const struct leases_config *cfg, struct leases **out)
 {
     struct leases *l = calloc(1, sizeof *l);
@@ -1344,6 +1431,8 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     snprintf(l->path, sizeof l->path, "%s/disk-leases", cfg->data_dir);
     map_init(&l->own, HASH_SIZE, SIZE_MAX);
     map_init(&l->former_replicas, HASH_SIZE, SIZE_MAX);
+    map_init(&l->familiar_bases, HASH_SIZE, SIZE_MAX);
+    add_registered_bases(l);
     signed_disks_init(&l->signed_disks, cfg->catalogue);
     list_init(&l->waiters);
     l->bases = (struct removed_bases){.table = {.loop = cfg->loop,
@@ -1413,6 +1502,7 @@ void leases_free(struct leases *l)
         free(lease);
     map_clear(&l->own);
     map_clear(&l->former_replicas);
+    map_clear(&l->familiar_bases);
     signed_disks_clear(&l->signed_disks);
     free(l);
 }

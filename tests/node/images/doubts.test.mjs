@@ -1,7 +1,7 @@
 // Doubtful bases: one full member keeps the base of an overlay that may have been moved.
 
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
@@ -45,7 +45,81 @@ async function register(t, node, { ref }, ...flags) {
   return file;
 }
 
+/** A member and a consumer, whose wall clocks `skipDays()` advances together. */
+async function startWithClock(t) {
+  const clock = join(tempDir(t), 'clock');
+  const skipDays = (days) => {
+    writeFileSync(`${clock}.new`, String(days * 86_400));
+    renameSync(`${clock}.new`, clock);
+  };
+  const env = { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: clock,
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
+  skipDays(0);
+  const [a, host] = await Promise.all(['a', 'host'].map((name) => start(t, name, { env })));
+  await formCluster([a]);
+  await admit(a, host, '--consumer');
+  return { a, host, skipDays };
+}
+
+const untilRecorded = (node, { ref, hash }) => until(`the doubt of ${ref} is recorded`, async () =>
+  (await node.call('GET', `/api/v1/docs/image-catalogue/entries/doubt/${ref.replace(':', '/')}/${hash}/`)).status === 200);
+
 describe('doubtful bases', { concurrency: 4 }, () => {
+  test('the bases of overlays that are newer than the backup of a consumer become doubtful', async (t) => {
+    const { a, host, skipDays } = await startWithClock(t);
+    const [older, started, idle, deleted] = await addVersions(a, 5);
+    const backup = join(tempDir(t), 'backup');
+    await register(t, host, older);
+    await host.succeed(['backup', backup]);
+    for (const image of [started, idle, deleted]) await register(t, host, image);
+    await untilReported(a, host, 4);
+    await host.stop();
+    await a.api('DELETE', '/images/base/4');
+    rmSync(host.dir, { recursive: true });
+    cpSync(backup, host.dir, { recursive: true });
+    await host.restart({ samePort: true });
+    await until('the host has its former reports', async () =>
+      (await host.call('GET', '/api/v1/images/base/2')).body.readers?.some(({ overlay }) => overlay));
+
+    // The read replaces the report of the overlay.
+    await (await NbdClient.open(t, host.socket, started.ref)).read(0, 512);
+    await untilRecorded(a, started);
+    await host.untilLogged(/lost the registration of an overlay of base:2/);
+    await untilReported(a, host, 3);
+
+    skipDays(2);
+    await a.addImage('other:1');
+    await untilRecorded(a, idle);
+    await a.api('DELETE', '/images/base/3');
+    await untilHolders(a, '3 on a,4 on a');
+    for (const image of [idle, deleted]) {
+      assert.ok(await survivesPrune(a, image));
+      assert.ok(image.bytes.equals(await (await NbdClient.open(t, host.socket, image.hash)).read(0, image.bytes.length)));
+    }
+  });
+
+  test('a consumer that was off for days doubts no overlay that is registered, temporary or unregistered', async (t) => {
+    const { a, host, skipDays } = await startWithClock(t);
+    const [kept, temporary, unregistered, moved] = await addVersions(a, 4);
+    await register(t, host, kept);
+    const [temporaryFile, unregisteredFile] = [await register(t, host, temporary, '--temporary'), await register(t, host, unregistered)];
+    await untilReported(a, host, 3);
+    await host.stop();
+    skipDays(2);
+    await host.restart({ samePort: true });
+    await host.succeed(['images', 'overlay', '--unregister', unregisteredFile]);
+    // A registration waits for a check of the files, after which the node notices their deletion.
+    const movedFile = await register(t, host, moved);
+    rmSync(temporaryFile);
+    await until('two registrations remain', async () => (await host.api('GET', '/overlays')).items.length === 2);
+
+    // A needless doubt would be recorded before this one.
+    rmSync(movedFile);
+    await untilRecorded(a, moved);
+    const { items } = await a.api('GET', '/docs/image-catalogue/entries?prefix=doubt/');
+    assert.deepEqual(items.map(({ key }) => key), [`doubt/base/4/${moved.hash}/`]);
+  });
+
   test('one member holds the base, hands it over in a drain, and releases it on request', async (t) => {
     const nodes = await Promise.all([...'ab'].map((name) => start(t, name)));
     const [a, b] = nodes;
