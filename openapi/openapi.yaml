@@ -2405,8 +2405,9 @@ paths:
         The content of a version never changes: different content is rejected with `409`
         (`image_exists`). Sending the same content again updates only the metadata. If two nodes
         concurrently add one version with different content, both are listed with `conflict`,
-        and the name resolves to the one that was promoted, or else to the one added first. `DELETE`
-        with `hash` resolves the conflict.
+        and the name resolves to the one that was promoted, or else to the one added first. The
+        losing request gets `409` if the winning entry reaches its node before the response is sent;
+        otherwise both succeed. `DELETE` with `hash` resolves the conflict.
 
         The format is detected from the file. Files that are not self-contained are rejected
         with `422` (`image_refused`): a qcow2 with a backing file or with data in another file,

@@ -101,6 +101,15 @@ static const struct image *find_version(const struct image_publish *p)
                              p->request->version, &p->hash);
 }
 
+/* Another node may have added the version at the same time. */
+static bool has_lost_conflict(const struct image_publish *p)
+{
+    const struct image *winner = catalogue_next_content(
+        p->catalogue, p->request->image, p->request->version, &(size_t){0});
+
+    return winner != NULL && !hash_equal(&winner->hash, &p->hash);
+}
+
 /* The automatic policy replaces the policy of the version. */
 static void remove_policy(enum err e, void *arg)
 {
@@ -144,6 +153,11 @@ static void set_policy(enum err e, void *arg)
     /* ERR_BUSY: another request is adding the same version on this node. */
     if (!may_continue(p, e == ERR_BUSY ? ERR_OK : e))
         return;
+    if (has_lost_conflict(p)) {
+        image_explain_taken(p->request, ERR_EXISTS, &p->em);
+        finish(ERR_EXISTS, p);
+        return;
+    }
     replicas = p->request->replicas;
     im = find_version(p);
     if (replicas == NULL || im == NULL) {

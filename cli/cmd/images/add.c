@@ -322,6 +322,25 @@ static void prepare_device(const struct cli *c, const struct add_request *w,
         f->size = size;
 }
 
+/* The response has another hash than the signature. Nodes up to 0.8.0 also respond so to the loser of
+ * a conflict, and `image` is then another job's content, which must stay. */
+static enum err explain_other_hash(const struct add_request *w,
+                                   const json_t *image, struct errmsg *em)
+{
+    if (api_flag(image, "conflict")) {
+        err_set(em, "this version was added with different content at the same "
+                    "time; add a new version");
+        return ERR_EXISTS;
+    }
+    err_set(em,
+            "the file changed after it was signed, so the signature is "
+            "invalid\n"
+            "Delete that content, and then add the version again:\n"
+            "  firn images rm %s:%s --hash %s",
+            w->ref.name, w->ref.version, api_str(image, "hash"));
+    return ERR_MISMATCH;
+}
+
 static enum err send_file(struct cli *c, const struct opts *o,
                           const struct add_request *w, json_t **out,
                           struct errmsg *em)
@@ -362,11 +381,8 @@ static enum err send_file(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = api_parse(&reply, out, em);
     if (e == ERR_OK && w->signer != NULL &&
-        strcmp(api_str(*out, "hash"), made.hash) != 0) {
-        err_set(em, "the file changed after it was signed, so the signature is "
-                    "invalid; remove the version, and add it again");
-        e = ERR_MISMATCH;
-    }
+        strcmp(api_str(*out, "hash"), made.hash) != 0)
+        e = explain_other_hash(w, *out, em);
     if (e == ERR_OK && strcmp(api_str(*out, "format"), "qcow2") == 0 &&
         image_has_compressed_clusters(infile_read_at, &f, f.size))
         cli_note(c,

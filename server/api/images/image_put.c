@@ -425,7 +425,7 @@ static void put_blob(struct call *c, struct blob *b, enum image_format declared,
     }
     ((struct blob_put_job *)put)->blob = blob_ref(b);
     put->json = json;
-    put->has_hash = true;
+    put->has_hash = put->is_addition = true;
     put->hash = im.hash;
     memcpy(im.name, put->name, sizeof im.name);
     memcpy(im.version, put->word, sizeof im.version);

@@ -400,6 +400,12 @@ static void describe_image(struct image_job *get, const struct image *local)
         job_finish(&get->job, e);
         return;
     }
+    /* Another node's entry can arrive after the write, and win. This node's entry stays, because a
+     * promotion or a deletion can change the winner. */
+    if (get->is_addition && !hash_equal(&im->hash, &get->hash)) {
+        job_finish(&get->job, ERR_EXISTS);
+        return;
+    }
     get->image = *im;
     if (get->is_channel && !is_fallback)
         image_channel_etag(&get->channel, get->etag);
@@ -811,6 +817,8 @@ static void show_image(struct call *c, const struct image_job *change)
         return;
     if (change != NULL) {
         get->is_new = change->is_new;
+        get->is_addition = change->is_addition;
+        get->hash = change->hash;
         get->is_channel = get->has_moved = change->is_channel;
         get->channel = change->channel;
         get->before = change->before;

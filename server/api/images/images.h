@@ -24,6 +24,7 @@ struct image_job {
     char name[IMAGE_NAME_SIZE], word[IMAGE_NAME_SIZE];
     bool has_hash; /* delete, put */
     struct hash hash;
+    bool is_addition; /* put, get: the request adds `hash` as this version */
     char version[IMAGE_NAME_SIZE]; /* patch: the channel's target */
     struct channel_target wanted;  /* put, delete: of a channel */
     struct channel_mover mover;    /* put, delete */
