@@ -52,6 +52,7 @@ static void note_problem(struct cli *c, const struct http_reply *r)
 {
     problem_read_code(r, c->problem);
     c->lacks_parameter = problem_is_too_old(r);
+    c->is_foreign_404 = r->is_foreign && r->status == 404;
 }
 
 enum err api_check_reply(struct cli *c, const struct http_reply *r,

@@ -502,7 +502,7 @@ enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
     enum err e = blob_query_status(c, hash, &v, em);
 
     *out = e == ERR_OK && strcmp(api_str(v, "state"), "complete") == 0;
-    if (e != ERR_NOT_FOUND)
+    if (e != ERR_NOT_FOUND && !c->is_foreign_404)
         return e;
     err_set(em, "%s", "");
     return ERR_OK;

@@ -71,7 +71,7 @@ ERR_RESULT enum err blob_query_status(struct cli *c, const char *hash,
                                       json_t **out, struct errmsg *em);
 
 /* Check whether the node has the complete blob. An unknown blob is not an
- * error. */
+ * error, and neither is a proxy's 404 page. Use a negative result only to send or fetch the blob. */
 ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
                                   struct errmsg *em);
 

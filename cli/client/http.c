@@ -479,11 +479,19 @@ static bool is_unwanted_json(const struct http *h)
            has_type(h, "application/json");
 }
 
+/* Unless it has `always`, nginx's add_header omits errors and status 202. */
+static bool has_started_transfer(const struct http *h)
+{
+    return h->reply->status == 202 &&
+           strstr(reply_header(h, "Location"), "/api/v1/transfers/") != NULL;
+}
+
 /* Do the headers of a 2xx response show that another server has sent it? */
 static bool has_foreign_headers(const struct http *h)
 {
     return *reply_header(h, "X-Request-Id") == '\0' &&
            *reply_header(h, "X-Firn-Service-Node") == '\0' &&
+           !has_started_transfer(h) &&
            (h->request_ids == IDS_ARRIVE || has_type(h, "text/html") ||
             is_unwanted_json(h));
 }
@@ -506,15 +514,21 @@ static bool has_foreign_body(const struct http *h)
                                          : !json_is_object(v);
 }
 
-/* A response to HEAD has only the media type. */
-static bool is_problem(const struct http *h)
+static bool has_node_problem(const struct http *h)
 {
     static const char prefix[] = "urn:firn:problem:";
     const struct buf *body = &h->reply->body;
 
-    return has_type(h, "application/problem+json") ||
-           (body->len > 0 &&
-            memmem(body->ptr, body->len, prefix, strlen(prefix)) != NULL);
+    return body->len > 0 &&
+           memmem(body->ptr, body->len, prefix, strlen(prefix)) != NULL;
+}
+
+/* The body decides, because a proxy may add X-Request-Id to its own error pages, or remove it from
+ * errors only. A response to HEAD has only the media type. */
+static bool is_foreign_error(const struct http *h, bool has_id)
+{
+    return !has_node_problem(h) && (!has_type(h, "application/problem+json") ||
+                                    (!has_id && h->request_ids == IDS_ARRIVE));
 }
 
 /* Set `is_foreign` of a response. `is_complete`: its body has arrived. */
@@ -526,16 +540,15 @@ static void identify_sender(struct http *h, bool is_complete)
     r->has_request_id = has_id;
     if (r->status < 200 || r->is_from_service)
         return;
-    /* A proxy may add the header to its own error pages. */
     if (r->status >= 400)
-        r->is_foreign =
-            !is_problem(h) || (!has_id && h->request_ids == IDS_ARRIVE);
+        r->is_foreign = is_foreign_error(h, has_id);
     else if (r->status >= 300)
         r->is_foreign = !has_id && r->status != 304;
     else
         r->is_foreign = has_foreign_headers(h) ||
                         (!has_id && is_complete && has_foreign_body(h));
-    if (!r->is_foreign && (has_id || is_complete))
+    if (!r->is_foreign &&
+        (has_id || (is_complete && h->request_ids != IDS_ARRIVE)))
         h->request_ids = has_id ? IDS_ARRIVE : IDS_REMOVED;
 }
 

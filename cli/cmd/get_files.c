@@ -187,7 +187,8 @@ static enum err load_list(struct get_job *g, struct errmsg *em)
     struct buf sequence;
     enum err e = query_list(g, em);
 
-    if (e != ERR_NOT_FOUND && e != ERR_CONFLICT)
+    /* A proxy's 404 page may stand for the node's. At worst, the list is fetched needlessly. */
+    if (e != ERR_NOT_FOUND && e != ERR_CONFLICT && !g->c->is_foreign_404)
         return e;
     err_set(em, "%s", "");
     g->is_list_new = true;
@@ -276,7 +277,7 @@ static enum err make_list(struct get_job *g, struct errmsg *em)
     char name[MANIFEST_PART_MAX + 1];
     enum err e = thing_call(g->c, &t, NULL, &status, em);
 
-    if (e != ERR_OK && e != ERR_NOT_FOUND)
+    if (e != ERR_OK && e != ERR_NOT_FOUND && !g->c->is_foreign_404)
         return e;
     err_set(em, "%s", "");
     choose_name(g->src, name);

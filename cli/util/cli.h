@@ -22,6 +22,7 @@ struct cli {
     bool verbose;      /* --verbose */
     char problem[PROBLEM_CODE_SIZE]; /* code of the latest api_call(), or "" */
     bool lacks_parameter; /* that problem is an unknown field or parameter */
+    bool is_foreign_404;  /* a proxy has responded to that call with 404 */
     const char *node;     /* --node, or NULL */
     int exit_code; /* of a failed command, if exit_from_err() does not fit; else 0 */
 };

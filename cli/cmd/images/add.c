@@ -251,6 +251,16 @@ static enum err compare_version(struct cli *c, const struct add_request *w,
     return ERR_EXISTS;
 }
 
+/* A proxy may replace the node's 404 with its own page. Taking that page for "absent" is safe only
+ * before an addition, which the node itself refuses if the version has other content. */
+static enum err query_before_adding(struct cli *c, const struct image_ref *ref,
+                                    json_t **out, struct errmsg *em)
+{
+    enum err e = image_query(c, ref, out, em);
+
+    return e == ERR_REFUSED && c->is_foreign_404 ? ERR_NOT_FOUND : e;
+}
+
 /* Also rejects a new name that differs from an existing one only in case. */
 static enum err check_version(struct cli *c, struct add_request *w,
                               struct errmsg *em)
@@ -258,7 +268,7 @@ static enum err check_version(struct cli *c, struct add_request *w,
     struct image_ref newest = w->ref;
     char nearest[IMAGE_REF_SIZE];
     json_t *existing = NULL;
-    enum err e = image_query(c, &w->ref, &existing, em);
+    enum err e = query_before_adding(c, &w->ref, &existing, em);
 
     w->exists = e == ERR_OK;
     if (e == ERR_OK)
@@ -268,7 +278,7 @@ static enum err check_version(struct cli *c, struct add_request *w,
         return e;
     newest.version[0] = '\0';
     existing = NULL;
-    e = image_query(c, &newest, &existing, em);
+    e = query_before_adding(c, &newest, &existing, em);
     json_decref(existing);
     if (e != ERR_NOT_FOUND)
         return e;
