@@ -332,16 +332,20 @@ static void prepare_device(const struct cli *c, const struct add_request *w,
         f->size = size;
 }
 
+static enum err explain_lost_conflict(struct errmsg *em)
+{
+    err_set(em, "this version was added with different content at the same "
+                "time; add a new version");
+    return ERR_EXISTS;
+}
+
 /* The response has another hash than the signature. Nodes up to 0.8.0 also respond so to the loser of
  * a conflict, and `image` is then another job's content, which must stay. */
 static enum err explain_other_hash(const struct add_request *w,
                                    const json_t *image, struct errmsg *em)
 {
-    if (api_flag(image, "conflict")) {
-        err_set(em, "this version was added with different content at the same "
-                    "time; add a new version");
-        return ERR_EXISTS;
-    }
+    if (api_flag(image, "conflict"))
+        return explain_lost_conflict(em);
     err_set(em,
             "the file changed after it was signed, so the signature is "
             "invalid\n"
@@ -616,6 +620,7 @@ static enum err run_import(struct cli *c, const struct opts *o,
                            json_t *body, json_t **out, struct errmsg *em)
 {
     bool compares = opts_has(o, "if-changed");
+    json_auto_t *transfer = NULL;
     enum err e = ERR_OK;
 
     if (compares || w->signer != NULL)
@@ -634,9 +639,12 @@ static enum err run_import(struct cli *c, const struct opts *o,
         e = import_run(c, o, path, w->url, json_incref(body), out, em);
     if (e != ERR_OK || opts_has(o, "detach"))
         return e;
-    json_decref(*out);
+    transfer = *out;
     *out = NULL;
     e = image_query(c, &w->ref, out, em);
+    if (e == ERR_OK && api_flag(*out, "conflict") &&
+        strcmp(api_str(*out, "hash"), api_str(transfer, "hash")) != 0)
+        return explain_lost_conflict(em);
     return e == ERR_OK && compares ? mark_unchanged(*out, false) : e;
 }
 

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
+import { file as download, startOrigin } from '../lib/origin.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
@@ -23,6 +24,22 @@ test('each of two simultaneous uploads gets its own hash or status 409', async (
     for (const [i, { status, body }] of responses.entries()) {
       if (status === 201) assert.equal(body.hash, (await nodes[i].addBytes(disks[i])).hash);
       else assert.deepEqual([status, body.code], [409, 'image_exists']);
+    }
+  }
+});
+
+test('each of two simultaneous imports prints its own hash or fails', async (t) => {
+  const origin = await startOrigin(t);
+  const importer = { args: ['--import.allowed_hosts=127.0.0.1'], env: { no_proxy: '*' } };
+  const nodes = await startWithSecret(t, importer, importer);
+  await nodes[0].connect(nodes[1].peer);
+  for (let version = 1; version <= 15; version++) {
+    const disks = nodes.map(() => Buffer.concat([Buffer.alloc(512), randomBytes(4096)]));
+    const runs = await Promise.all(nodes.map((node, i) =>
+      node.cli(['images', 'add', `web:${version}`, origin.serve(`/${version}-${i}.raw`, download(disks[i])), '--json'])));
+    for (const [i, run] of runs.entries()) {
+      if (run.code === code.ok) assert.equal(JSON.parse(run.out).hash, (await nodes[i].addBytes(disks[i])).hash);
+      else assert.match(run.err, /different content/);
     }
   }
 });
