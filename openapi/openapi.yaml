@@ -10591,7 +10591,7 @@ components:
               stage: {type: [integer, "null"], format: int64, description: The stage that has admitted the node.}
               planned_stage: {type: [integer, "null"], format: int64, description: "The same, also after the last stage, or the stage that is expected to admit the node."}
               skipped: {type: boolean, description: The release has continued without this target.}
-              yielding: {type: boolean, description: "Present while other traffic slows the target's background download, or while the download yields to the reads of a VM."}
+              yielding: {type: boolean, description: "Present while other traffic slows the target's background download, or while the download yields to the reads of a VM or to a critical download."}
               stalled: {type: boolean, description: "The target is pending, and its latest attempt has failed."}
               hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
               health: {$ref: "#/components/schemas/FollowerHealth"}

@@ -800,8 +800,9 @@ const struct cmd transfers_commands[] = {
      .summary = "change the priority of a download",
      .help =
          "LEVEL is low, normal, high or critical. Waiting transfers with a\n"
-         "higher priority start first, but do not interrupt running\n"
-         "transfers.",
+         "higher priority start first. While a critical transfer receives\n"
+         "data, low transfers from other nodes use only spare capacity, but\n"
+         "do not stop. Rollouts and replicas have the priority low.",
      .min_args = 2,
      .max_args = 2,
      .complete = OPT_TRANSFERS,

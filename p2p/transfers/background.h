@@ -1,9 +1,9 @@
 /* Background transfers use only spare capacity (limits/spare.h), unless something waits for them: a
  * reader of the blob, an ordinary transfer of it, or one that needs their place.
  *
- * While short reads wait, the transfers of priority low use only spare capacity too, and so do
- * those whose own reader is idle or gone. They never stop, because they include replicas and
- * rollouts, and a VM can read for hours.
+ * While short reads wait, or a critical transfer receives bytes, the transfers of priority low use
+ * only spare capacity too, and so do those whose own reader is idle or gone. They never stop, because
+ * they include replicas and rollouts, and a VM can read for hours.
  *
  * Thread: the loop. */
 #pragma once

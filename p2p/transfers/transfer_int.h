@@ -81,7 +81,7 @@ struct transfers {
     struct list watching; /* fetches that observe their sources */
     struct read_run read_runs[READ_RUNS];
     size_t next_read_run;
-    uint64_t yield_until_ms; /* see transfers_yield_to_read() */
+    uint64_t yield_until_ms; /* see background.h */
     size_t active_len, paused_len, ended_len;
     size_t retrying_len; /* waiting for their next attempt */
     uint64_t last_id;
@@ -155,6 +155,7 @@ struct transfer {
     uint64_t fetched_before; /* `fetched` when the last attempt began */
     bool had_room;          /* an attempt began with room for all of the blob */
     uint64_t read_until_ms; /* it counts as having a reader until then */
+    uint64_t wire_sample;   /* sources.tally.wire at the latest tick */
     struct backoff backoff;
     uint64_t retry_ms;        /* next attempt, on the loop's clock; 0: none */
     uint64_t next_attempt_ms; /* the same, on the wall clock */
@@ -200,6 +201,9 @@ struct transfer {
 
 /* Decide whether the transfer must use only spare capacity at present. */
 void transfer_update_background(struct transfer *t);
+
+/* Decide that for all running transfers. Call it every PROGRESS_TICK_MS. */
+void transfers_update_background(struct transfers *ts, uint64_t now_ms);
 
 /* A short read waits, so other transfers yield for a while; see background.h. */
 void transfers_yield_to_read(struct transfers *ts);

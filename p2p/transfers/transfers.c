@@ -262,15 +262,13 @@ static void on_tick(struct timer *timer, void *arg)
     struct transfers *ts = arg;
 
     cpu_meter_sample(&ts->cpu);
-    if (pulls_have_waiting_read(ts))
-        transfers_yield_to_read(ts);
+    transfers_update_background(ts, loop_now_ms(ts->cfg.loop));
     LIST_FOREACH (it, tmp, &ts->active) {
         struct transfer *t = LIST_ENTRY(it, struct transfer, active_node);
         uint64_t before = t->shown, children_before = t->child_counts.done;
 
         if (t->state != TRANSFER_RUNNING)
             continue;
-        transfer_update_background(t);
         transfer_sample(t);
         if (transfer_sample_bottleneck(t) || t->shown != before ||
             t->child_counts.done != children_before || t->samples_len == 1 ||

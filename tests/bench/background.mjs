@@ -1,5 +1,5 @@
-// A TCP flow of a host's users beside a rollout, with and without --background, and a background
-// rollout on idle links whose delay varies.
+// A TCP flow of a host's users beside a rollout, with and without --background, a background
+// rollout on idle links whose delay varies, and a critical download beside a low one.
 
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -39,6 +39,17 @@ const IDLE_LINKS = {
   'a step of 8 ms': { 'later-delay': 4 },
   'a step of 40 ms': { 'later-delay': 20 },
   'a round trip of 300 ms': { delay: 150 },
+};
+
+const TIMED_BYTES = 12 << 20;
+const STALL_S = 2;
+/** The queues of the link hold 20 ms and 500 ms. A normal download shares the link, and serves as the control. */
+const PRIORITY_CASES = {
+  'one source': { priority: 'critical', sources: 1, buffer: 34 },
+  'two sources': { priority: 'critical', sources: 2, buffer: 34 },
+  'one source and a deep queue': { priority: 'critical', sources: 1, buffer: 840 },
+  'two sources and a deep queue': { priority: 'critical', sources: 2, buffer: 840 },
+  'two sources, as a control': { priority: 'normal', sources: 2, buffer: 34 },
 };
 
 async function createPair(scope, options) {
@@ -85,6 +96,48 @@ async function runIdleLink(scope, options) {
   const use = await measureUse(() => received(ends[0]), WAN_MBIT, ADAPT_S);
   await checkRunning(origin);
   return { idle: 100 * use };
+}
+
+/** `time` downloads a new file from the first origin, and `startOther` starts a long download from the last. */
+async function startPriorityNodes(scope, { sources, buffer }) {
+  const { ends } = await createPair(scope, { ...WAN, buffer });
+  const [target, ...origins] = await Promise.all([ends[0], ...Array(sources).fill(ends[1])]
+    .map((ns, i) => startNode(scope, { ns, name: `n${i}` })));
+  const share = async (origin, size) =>
+    origin.ticket(await origin.quiet('add', writeRandom(join(tempDir(scope), 'disk.raw'), size)));
+  return {
+    origins,
+    async time(priority) {
+      const ticket = await share(origins[0], TIMED_BYTES);
+      const start = performance.now();
+      await target.quiet('get', ticket, '--keep', '--priority', priority);
+      return performance.now() - start;
+    },
+    async startOther(priority) {
+      await target.quiet('get', await share(origins.at(-1), 4 * TIMED_BYTES), '--priority', priority, '--detach');
+      await sleep(SETTLE_S * 1000);
+    },
+  };
+}
+
+async function runBesideLow(scope, c) {
+  const { time, startOther } = await startPriorityNodes(scope, c);
+  const alone = await time(c.priority);
+  await startOther('low');
+  return { time: 100 * await time(c.priority) / alone };
+}
+
+async function runBesideStalled(scope) {
+  const { origins, time, startOther } = await startPriorityNodes(scope, { sources: 2, buffer: WAN.buffer });
+  const alone = await time('low');
+  await startOther('critical');
+  origins[1].freeze(true);
+  try {
+    await sleep(STALL_S * 1000);
+    return { time: 100 * await time('low') / alone };
+  } finally {
+    origins[1].freeze(false);
+  }
 }
 
 async function runCase(scope, c, option) {
@@ -149,9 +202,14 @@ export async function compareBackground(o) {
     idle.push(...await measureRows(o, `idle link with ${title}, --background`,
       (scope, seed) => runIdleLink(scope, { ...options, seed })));
   }
+  const priorities = [];
+  for (const [title, c] of Object.entries(PRIORITY_CASES))
+    priorities.push(...await measureRows(o, `${c.priority} beside low with ${title}`, (scope) => runBesideLow(scope, c)));
+  priorities.push(...await measureRows(o, 'low beside a stalled critical', runBesideStalled));
   return [
     table('A TCP flow beside a rollout',
       ['Rollout', 'An earlier flow keeps, %', 'A later flow keeps, %', 'Use of the idle link, %'], rows),
     table(`A rollout on an idle link of ${WAN_MBIT} Mbit/s`, ['Rollout', 'Use of the link, %'], idle),
+    table(`Priorities on a link of ${WAN_MBIT} Mbit/s`, ['Downloads', 'Time of the first, % of its time alone'], priorities),
   ].join('\n\n');
 }

@@ -110,6 +110,24 @@ static const struct link_packet *pipe_take(struct link_pipe *pipe,
     return &pipe->at[pipe->begin++ % PIPE_PACKETS];
 }
 
+static uint64_t foreground_units(const struct shared_link *l)
+{
+    return (uint64_t)l->set.mbit * 125 * PLAN_PIECE_MS / UNIT_BYTES;
+}
+
+/* In the foreground, the next request follows when half of the previous one has arrived. */
+static bool may_request(struct shared_link *l, size_t i)
+{
+    struct link_fetch *f = &l->fetch[i];
+    struct scheduler *c = &f->scheduler;
+
+    if (c->spare == NULL)
+        return f->asked - l->flow[i].received <=
+               foreground_units(l) * UNIT_PACKETS / 2;
+    return f->started - f->finished < scheduler_background_depth(c, 0) &&
+           scheduler_has_spare(c, l->now_us / 1000, 0);
+}
+
 static void send_requests(struct shared_link *l, size_t i)
 {
     struct link_fetch *f = &l->fetch[i];
@@ -119,11 +137,12 @@ static void send_requests(struct shared_link *l, size_t i)
     while (f->finished < f->started &&
            f->ends[f->finished % FETCH_MAX_REQUESTS] <= l->flow[i].received)
         f->finished++;
-    while (f->started - f->finished < scheduler_background_depth(c, 0) &&
-           scheduler_has_spare(c, now_ms, 0)) {
+    while (may_request(l, i)) {
         struct plan_wish wish = {.piece = UINT64_MAX};
         struct link_packet request = {.flow = i, .asked_us = l->now_us};
 
+        if (c->spare == NULL)
+            wish.piece = foreground_units(l);
         scheduler_shorten_wish(c, now_ms, 0, &wish);
         scheduler_spend_spare(c, now_ms, 0, wish.piece * UNIT_BYTES);
         request.packets = wish.piece * UNIT_PACKETS;
@@ -162,11 +181,11 @@ static void run_daemon(struct shared_link *l)
         struct delay_sample d = {.id = l->socket.begin,
                                  .rtt_us = l->now_us - p->asked_us};
 
-        if (p->asked_us != 0) {
+        if (p->asked_us == 0) {
+            acknowledge(l, p);
+        } else if (l->fetch[p->flow].scheduler.spare != NULL) {
             scheduler_note_delay(&l->fetch[p->flow].scheduler, l->now_us / 1000,
                                  0, &d);
-        } else {
-            acknowledge(l, p);
         }
     }
     for (size_t i = 0; i < fetches && !l->is_paused; i++)
@@ -193,7 +212,8 @@ static void update_window(const struct shared_link *l, struct link_flow *f,
         f->plateau_s = 0;
         while (cubic(f->plateau_s) < 0.3 * f->peak)
             f->plateau_s += 0.01;
-    } else if (!is_lost && (double)f->in_flight > 0.8 * f->window) {
+    } else if (!is_lost && ((double)f->in_flight > 0.8 * f->window ||
+                            f->in_flight == (uint64_t)f->window)) {
         if (f->peak == 0 || gap > f->window)
             gap = f->window;
         f->window += (gap > 0.53 ? gap : 0.53) / f->window;
@@ -241,10 +261,10 @@ static void run_senders(struct shared_link *l)
     }
 }
 
-static void link_run(struct shared_link *l, uint64_t seconds)
+static void link_run(struct shared_link *l, double seconds)
 {
-    uint64_t end_us = l->now_us + seconds * 1000000;
-    double capacity = (double)seconds * 1e6 / (double)packet_us(l);
+    uint64_t end_us = l->now_us + (uint64_t)(seconds * 1e6);
+    double capacity = seconds * 1e6 / (double)packet_us(l);
 
     l->ours = l->theirs = 0;
     for (; l->now_us < end_us; l->now_us += STEP_US) {

@@ -426,6 +426,21 @@ TEST(pull, low_transfers_yield_only_to_a_short_read)
     close_both();
 }
 
+TEST(pull, low_transfers_also_yield_to_a_critical_one_until_its_pause)
+{
+    struct transfer *low, *critical;
+
+    open_both(1);
+    low = start_slow(2, PRIORITY_LOW);
+    critical = start_slow(3, PRIORITY_CRITICAL);
+    RUN_UNTIL(world.loop, low->sources.is_background);
+    CHECK_OK(transfer_patch(
+        node.transfers, critical->id,
+        &(struct transfer_patch){.has_paused = true, .is_paused = true}));
+    RUN_UNTIL(world.loop, !low->sources.is_background);
+    close_both();
+}
+
 TEST(pull, the_rest_of_a_disk_yields_once_its_reader_has_left)
 {
     struct transfer *rest, *requested, *disk;
