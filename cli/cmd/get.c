@@ -169,7 +169,7 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
 
 /* ---- waiting for a transfer ---- */
 
-static void cancel_transfer(const struct cli *c, const char *id)
+void fetch_cancel(const struct cli *c, const char *id)
 {
     struct thing t = {
         .method = "DELETE", .prefix = "/api/v1/transfers/", .name = id};
@@ -214,11 +214,11 @@ static enum err follow(struct cli *c, const struct opts *o,
         what.deadline_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
     quiet.quiet |= f->is_part;
     e = follow_transfer(&quiet, &what, last, em);
-    /* The transfer of a part is not cancelled, because cancelling clears the
+    /* The caller cancels the transfer of a part later, because cancelling clears the
      * signal that the other threads still have to see. */
     if (!f->is_part && (e == ERR_TIMEOUT || e == ERR_CANCELLED ||
                         e == ERR_CLOSED || e == ERR_NO_SPACE))
-        cancel_transfer(c, t.id);
+        fetch_cancel(c, t.id);
     return e;
 }
 
@@ -360,6 +360,50 @@ static void note_missing(struct cli *c, const char *hash)
         resolve_note_missing(c, v);
 }
 
+/* Append the ids of the blob's transfers in `state`. Returns false if the node does not list them. */
+static bool list_transfers(struct cli *c, const char *hash, const char *state,
+                           char *ids, size_t cap)
+{
+    json_auto_t *page = NULL;
+    path_auto_t p = {0};
+    const json_t *item;
+    size_t i;
+
+    path_start(&p, "/api/v1/transfers");
+    path_query(&p, "state", state);
+    page = api_hint(c, path_text(&p));
+    json_array_foreach(json_object_get(page, "items"), i, item)
+    {
+        size_t len = strlen(ids);
+
+        if (strcmp(api_str(item, "hash"), hash) == 0)
+            snprintf(ids + len, cap - len, " %s", api_str(item, "id"));
+    }
+    return page != NULL;
+}
+
+/* The node's transfer outlives a read. The command does not cancel it, because it may also serve a VM. */
+void get_report_stopped_read(struct cli *c, const char *hash, struct errmsg *em)
+{
+    char ids[256] = "";
+
+    interrupt_clear();
+    http_serve_output(c->http, false);
+    if (!list_transfers(c, hash, "queued", ids, sizeof ids) ||
+        !list_transfers(c, hash, "running", ids, sizeof ids))
+        err_set(em, "Stopped writing, but the node may continue to download "
+                    "the file.\nAn administrator can find the download with "
+                    "`firn transfers`, and stop it with `firn cancel`.");
+    else if (*ids != '\0')
+        err_set(em,
+                "Stopped writing, but the node continues to download the "
+                "file.\nTo stop the download, run `firn%s%s cancel%s`.",
+                c->node != NULL ? " --node " : "",
+                c->node != NULL ? shell_word(c->node).text : "", ids);
+    else
+        err_set(em, GET_STOPPED);
+}
+
 /* Write a blob to a file or, for "-", to standard output. If `is_held` is
  * false, the node fetches the missing parts from connected peers. *size receives the bytes written. */
 static enum err get_write(struct cli *c, const char *hash, bool is_held,
@@ -378,7 +422,10 @@ static enum err get_write(struct cli *c, const char *hash, bool is_held,
         (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
         note_missing(c, hash);
     *size = out.size;
-    return output_close(&out, e, em);
+    e = output_close(&out, e, em);
+    if (!is_held && e == ERR_CANCELLED)
+        get_report_stopped_read(c, hash, em);
+    return e;
 }
 
 /* ---- writing a blob during its transfer ---- */
@@ -1080,7 +1127,7 @@ static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
     json_decref(src.peers);
     free(pasted);
     if (e == ERR_CANCELLED && interrupt_seen())
-        err_set(em, "Stopped. Run the command again to resume.");
+        err_set(em, GET_STOPPED);
     /* A ticket or a hash would only push the message off the screen. */
     if (strlen(word) >= HASH_TEXT_SIZE - 1 && em->text[0] != '\0')
         return e;
@@ -1144,7 +1191,9 @@ const struct cmd get_commands[] = {
          "and folders keep their permissions. However, the file that -o names\n"
          "is always replaced. A file appears under its name only when it is\n"
          "complete. Ctrl-C cancels the transfer; run the command again to\n"
-         "resume it.\n"
+         "resume it. However, the node can continue to download a HASH that\n"
+         "goes to -o or to a pipe. The command then prints the `firn cancel`\n"
+         "that stops the download.\n"
          "\n"
          "With --delete, a received folder becomes equal to the sender's.\n"
          "Everything else inside it is deleted, including files that you have\n"

@@ -15,6 +15,8 @@
 struct manifest_entry;
 struct opts;
 
+#define GET_STOPPED "Stopped. Run the command again to resume."
+
 struct get_source {
     const char *ticket;      /* or NULL */
     struct node_addr sender; /* the node in the ticket, or zeroed */
@@ -64,6 +66,11 @@ ERR_RESULT enum err get_print_file(const struct cli *c, const char *hash);
 
 /* ---- transfers to the node ---- */
 
+/* Ctrl-C has ended a read that made the node fetch `hash`. Say in `em` whether the node continues.
+ * This clears the signal. */
+void get_report_stopped_read(struct cli *c, const char *hash,
+                             struct errmsg *em);
+
 /* A request for a transfer. The options of `firn get` also apply to it.
  *
  * Thread: main, or a thread of a pool. */
@@ -81,8 +88,8 @@ struct fetch_params {
     const char *label;              /* progress bar label; NULL: the hash */
     uint64_t expected;              /* see struct follow */
     bool has_no_tag;                /* ignore --tag */
-    bool is_part;                   /* no tag, no progress bar */
-    bool is_continued;              /* see struct http_request */
+    bool is_part;           /* no tag, no progress bar, no cancellation */
+    bool is_continued;      /* see struct http_request */
     follow_check_fn *check; /* an error cancels the transfer; may be NULL */
     void *arg;
 };
@@ -92,6 +99,10 @@ struct fetch_params {
 ERR_RESULT enum err fetch_run(struct cli *c, const struct opts *o,
                               const struct fetch_params *f, json_t **out,
                               struct errmsg *em);
+
+/* Cancel a transfer, or warn that it may continue. This clears the signal of Ctrl-C, so no other
+ * thread may be waiting for that signal. */
+void fetch_cancel(const struct cli *c, const char *id);
 
 /* Add --priority, --max-rate and --deadline to the request of a transfer. ERR_INVALID */
 ERR_RESULT enum err fetch_add_scheduling(const struct opts *o, json_t *rq,

@@ -80,9 +80,10 @@ struct get_job {
     const char *label;       /* of the progress bars */
     uint64_t total;          /* bytes to write, or PROGRESS_UNKNOWN */
     const atomic_bool *stop; /* during the transfer: writing has failed */
-    pthread_mutex_t lock;    /* protects `notes` and `notes_len` */
+    pthread_mutex_t lock;    /* protects the fields below */
     struct buf notes;        /* printed after the progress bar ends */
     size_t notes_len;
+    json_t *abandoned; /* transfers of parts that nothing awaits, or NULL */
 };
 
 /* ---- the list of files ---- */
@@ -99,9 +100,9 @@ static enum err query_list(struct get_job *g, struct errmsg *em)
 
 /* Fetch one blob to the node as a cached file, without a progress bar. `base` may be NULL.
  * `is_continued` is as in struct http_request. */
-static enum err fetch_part(const struct get_job *g, struct cli *c,
-                           const char *hash, const char *base,
-                           bool is_continued, struct errmsg *em)
+static enum err fetch_part(struct get_job *g, struct cli *c, const char *hash,
+                           const char *base, bool is_continued,
+                           struct errmsg *em)
 {
     struct fetch_params f = {.hash = hash,
                              .peers = g->src->peers,
@@ -114,7 +115,30 @@ static enum err fetch_part(const struct get_job *g, struct cli *c,
     json_auto_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);
 
+    if (transfer != NULL && (e == ERR_CANCELLED || e == ERR_TIMEOUT)) {
+        pthread_mutex_lock(&g->lock);
+        if (g->abandoned == NULL)
+            g->abandoned = json_array();
+        json_array_append(g->abandoned, transfer);
+        pthread_mutex_unlock(&g->lock);
+    }
     return e;
+}
+
+/* Cancel the abandoned transfers, and free their list. All other threads must have ended. */
+static void cancel_parts(struct get_job *g, enum err e, struct errmsg *em)
+{
+    const json_t *transfer;
+    size_t i;
+
+    json_array_foreach(g->abandoned, i, transfer)
+    {
+        if (e == ERR_CANCELLED && interrupt_seen())
+            err_set(em, GET_STOPPED);
+        fetch_cancel(g->c, api_str(transfer, "id"));
+    }
+    json_decref(g->abandoned);
+    g->abandoned = NULL;
 }
 
 static enum err keep_bytes(void *arg, const void *bytes, size_t len)
@@ -695,11 +719,13 @@ enum err get_only_file(struct cli *c, const struct opts *o,
                        const struct get_source *src, json_t **transfer,
                        struct errmsg *em)
 {
-    struct get_job g = {.c = c, .o = o, .src = src};
+    struct get_job g = {
+        .c = c, .o = o, .src = src, .lock = PTHREAD_MUTEX_INITIALIZER};
     enum err e = load_list(&g, em);
 
     if (e == ERR_OK)
         e = fetch_by_base(&g, NULL, transfer, em);
+    cancel_parts(&g, e, em);
     file_list_clear(&g.list);
     return e;
 }
@@ -1395,6 +1421,7 @@ enum err get_files(struct cli *c, const struct opts *o,
     } else if (e == ERR_OK) {
         e = write_list(&g, to, em);
     }
+    cancel_parts(&g, e, em);
     json_decref(g.transfer);
     file_list_clear(&g.list);
     buf_clear(&g.notes);

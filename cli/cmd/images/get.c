@@ -140,6 +140,8 @@ static enum err get_disk(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = file.path != NULL ? get_single(c, o, &src, &file, to, em)
                               : ERR_NOMEM;
+    if (e == ERR_CANCELLED && strcmp(api_str(image, "state"), "complete") != 0)
+        get_report_stopped_read(c, src.hash, em);
     return e;
 }
 

@@ -120,6 +120,7 @@ async function files({ laptop, birch, hazel, ivy, oak }) {
   await progress.until({ event: 'completed' });
   await progress.stop(transfer);
   await hazel.run('firn get numbers.txt && cksum numbers.txt');
+  await hazel.run('firn get $NUMBERS --priority critical -o urgent.txt && firn get $NUMBERS -o - | cmp - urgent.txt');
   await ivy.run('firn get motd.txt -o -');
   await ivy.run('echo edited >motd.txt; firn get motd.txt', { expect: code.failed });
   await ivy.run('cat motd.txt');
