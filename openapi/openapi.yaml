@@ -7805,7 +7805,7 @@ components:
         The immutable address of the content, with the query of the request. A request whose `Range`
         begins after the first byte, and that has no `If-Range`, gets the address that the same client
         got for its latest download from the first byte. The node remembers 1,024 such downloads for
-        24 hours, or until it restarts. After a `HEAD` that got another address, only a range without
+        24 hours, also across a restart. After a `HEAD` that got another address, only a range without
         an end gets the remembered one. A client that reads in parts should keep the immutable address.
       headers:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}

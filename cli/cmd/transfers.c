@@ -780,7 +780,8 @@ const struct cmd transfers_commands[] = {
      .help =
          "Pause each transfer, so that the next one in the queue can start.\n"
          "The node keeps the data that it has already verified. A transfer\n"
-         "stays paused across a restart of the node.",
+         "stays paused across a restart of the node, unless it belongs to a\n"
+         "rollout. To pause a rollout, use `firn images rollout --pause`.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .complete = OPT_TRANSFERS,
