@@ -23,6 +23,8 @@ x-node: &node
     # secret alone does not keep non-members from downloading files.
     FIRN_CLUSTER_SECRET: ${FIRN_CLUSTER_SECRET:-}
     FIRN_ACCESS_PEERS: members
+    # For each node. Without a quota, cached uploads fill the disk that the volumes share.
+    FIRN_STORE_QUOTA: ${FIRN_STORE_QUOTA:-}
     # All nodes have this name, and each dials the others.
     FIRN_DISCOVERY_STATIC: firn:8421
     FIRN_DISCOVERY_LAN_ENABLED: "false"

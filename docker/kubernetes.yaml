@@ -108,6 +108,8 @@ spec:
               valueFrom:
                 secretKeyRef: {name: firn, key: secret, optional: true}
             - {name: FIRN_ACCESS_PEERS, value: members}
+            # 80 % of the volume below, which cached uploads would otherwise fill. Change both together.
+            - {name: FIRN_STORE_QUOTA, value: 16GiB}
             - {name: FIRN_DISCOVERY_STATIC, value: "firn:8421"}
             # HTTP without TLS and tokens; the policy below says who reaches it.
             - {name: FIRN_HTTP_LISTEN, value: "0.0.0.0:8420"}

@@ -14,6 +14,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+const manualQuota = /FIRN_STORE_QUOTA=(\S+) >>docker\/\.env/.exec(read('docs/containers.md'))?.[1];
 
 /** `values` is the content of docker/.env. */
 function composeNode(index, values, isFirstStart) {
@@ -46,12 +47,13 @@ describe('deployments', { concurrency: 3 }, () => {
     ['Kubernetes', kubernetesNode, 'secret']]) {
     test(`the nodes of ${platform} form a cluster with keys`, async (t) => {
       const { invitation, secret, founder } = await prepare(t);
-      const values = { FIRN_INVITATION: invitation, FIRN_FOUNDER: secret };
+      const values = { FIRN_INVITATION: invitation, FIRN_FOUNDER: secret, FIRN_STORE_QUOTA: manualQuota };
       const first = await startWithFlags(t, ['--discovery.static='], node(0, values, true));
       const others = await Promise.all([1, 2].map((i) => startWithFlags(t,
         [`--discovery.static=localhost:${first.p2p[0].split(':')[1]}`], node(i, values, true))));
       await allHaveKeys([first, ...others]);
       assert.deepEqual([first, ...others].map(({ id }) => id === founder), [true, false, false]);
+      for (const member of [first, ...others]) assert.match(await member.output(['config', 'ls', 'store.quota']), /\t16GiB\t/);
       assert.notEqual(node(0, values, false).env.FIRN_CLUSTER_BOOTSTRAP, 'true');
     });
 

@@ -3,13 +3,15 @@ firn_bundle: "{{ undef(hint='Set firn_bundle to the path of the tarball.') }}"
 # A reusable invitation. If it is empty, the role leaves /etc/firn/join alone, and has a member
 # invite each host of the groups firn_members and firn_consumers.
 firn_invitation: ""
-# The content of /etc/firn/firn.yaml. If this variable and the next two are empty, the role leaves
+# The content of /etc/firn/firn.yaml. If this variable and the next three are empty, the role leaves
 # that file alone.
 firn_settings: {}
 # The setting node.labels, such as {role: hv}.
 firn_labels: {}
 # The setting trust.publishers. Each entry is "NAME KEY PATTERN".
 firn_publishers: []
+# The setting store.quota, such as 400GiB. It bounds the cache, and must exceed what the node keeps.
+firn_quota: ""
 # The followers, by the name of their configuration. Each has the key path, and optionally check,
 # exec, health, health_grace, name and options; see firn-follow@.service.
 firn_followers: {}

@@ -9,6 +9,7 @@ firn_needs_inviter: "{{ (firn_is_member or 'firn_consumers' in group_names) and 
 firn_all_settings: >-
   {{ firn_settings | combine(
        {'node.labels': firn_labels | dictsort | map('join', '=') | list} if firn_labels else {},
-       {'trust.publishers': firn_publishers} if firn_publishers else {}) }}
+       {'trust.publishers': firn_publishers} if firn_publishers else {},
+       {'store.quota': firn_quota} if firn_quota else {}) }}
 # The files in /etc/firn that the role owns.
 firn_files: "{{ 'firn.yaml' if firn_all_settings else '' }} {{ 'join' if firn_invitation else '' }}"
