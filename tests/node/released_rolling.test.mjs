@@ -1,5 +1,6 @@
 // Members of this version and of a released one exchange every kind of data, and a rolling upgrade
 // keeps it. Until its upgrade, each member is operated with the client of the other version.
+// A rolling downgrade to a release with the same layout also keeps the data, without a restore.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -138,6 +139,34 @@ async function mixAndUpgrade(scope, old, leading) {
   await Promise.all([0, 1].map((i) => consume(scope, nodes[2], nodes[i], stored[i])));
 }
 
+/** The current programs write all data. The members then return to `old`, and one is upgraded again. */
+async function downgrade(scope, old) {
+  const nodes = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => start(scope, name, current, current)));
+  const [atlas, birch] = nodes;
+  const install = async (node, version) => {
+    await node.stopAndRestart({ samePort: true, program: version.firnd });
+    node.cliOptions.client = version.firn;
+    await untilLinked(node, ...nodes.filter((other) => other !== node));
+    await until('a key can be written', async () => (await node.cli(['kv', 'set', node.name, 'restarted'])).code === 0);
+  };
+  const upload = async (query, body) => (await atlas.api('PUT', `/blobs?${query}`, { body, ...asOwner(atlas) })).hash;
+  const listFiles = async (query = '') => (await atlas.api('GET', `/files${query}`, asOwner(atlas))).items.map(({ hash }) => hash);
+  await formCluster(nodes);
+  await untilVoters(nodes, 3);
+  const stored = await produce(scope, atlas, []);
+  await upload('tag=nightly&keep=tag', 'only a tag holds this');
+  const notes = [await upload('name=notes', 'first'), await upload('name=notes', 'second')];
+
+  for (const node of nodes) await install(node, old);
+  await consume(scope, birch, atlas, stored);
+  assert.equal(await atlas.output(['get', 'nightly', '-o', '-']), 'only a tag holds this');
+  notes.push(await upload('name=notes', 'third'));
+  assert.deepEqual((await listFiles()).filter((hash) => notes.includes(hash)).sort(), [...notes].sort());
+
+  await install(atlas, current);
+  assert.deepEqual((await listFiles('?versions=current')).filter((hash) => notes.includes(hash)), [notes[2]]);
+}
+
 // In scopes of their own: an upgraded node must stop before its predecessor's folder is removed.
 describe('a mixed cluster', { concurrency: true }, () => {
   test('a leader of 0.3.0 works with current members, and through an upgrade', { skip: v030.skip || lacking('sqlite3') },
@@ -152,4 +181,8 @@ describe('a mixed cluster', { concurrency: true }, () => {
     () => scoped((scope) => mixAndUpgrade(scope, v070, v070)));
   test('a leader of 0.8.0 works with current members and consumers, and through an upgrade', { skip: v080.skip || lacking('sqlite3') },
     () => scoped((scope) => mixAndUpgrade(scope, v080, v080)));
+  test('the members return to 0.7.0 without a restore', { skip: v070.skip || lacking('sqlite3') },
+    () => scoped((scope) => downgrade(scope, v070)));
+  test('the members return to 0.8.0 without a restore', { skip: v080.skip || lacking('sqlite3') },
+    () => scoped((scope) => downgrade(scope, v080)));
 });
