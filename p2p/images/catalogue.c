@@ -775,6 +775,13 @@ bool catalogue_is_read(const struct catalogue *c)
     return c->known == c->changes;
 }
 
+bool catalogue_has_synced(const struct catalogue *c)
+{
+    const struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
+
+    return doc != NULL && doc_has_synced(doc);
+}
+
 bool catalogue_has_caught_up(const struct catalogue *c)
 {
     const struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);

@@ -165,6 +165,8 @@ void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg);
 /* Is every entry that this node has received in memory? */
 bool catalogue_is_read(const struct catalogue *c);
 
+/* Has this node synced the document with another node since it started? */
+bool catalogue_has_synced(const struct catalogue *c);
 /* Has this node synced the document with another node, and received the values of all versions and
  * replicas? Until then, it can lack the versions that were added while it was offline. */
 bool catalogue_has_caught_up(const struct catalogue *c);

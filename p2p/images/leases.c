@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/statefile.h"
 #include "base/workers.h"
 #include "images/catalogue_int.h"
@@ -38,6 +39,8 @@
 #define RENEW_MS (UINT64_C(3600) * 1000)
 #define RECONCILE_MS 60000
 #define QUIET_MS 1000
+#define VALUE_WAIT_MS                                                          \
+    30000 /* after the first sync, for the values of the node's own entries */
 #define TAGS_MAX 256 /* lease tags checked in one pass */
 #define LINE_SIZE 400
 #define DOUBT_LINE "doubt: "
@@ -80,6 +83,8 @@ struct leases {
     /* The bases whose overlays this process has known, as a set of address_id(). It tells a
      * registration that has ended from one that was lost; see doubt_lost_overlays(). */
     struct map familiar_bases;
+    /* The loop time of the first pass after a sync of the catalogue, or 0. */
+    uint64_t synced_ms;
 
     uint64_t changes; /* counter of changes to `own` */
     uint64_t saving;  /* value of `changes` when `text` was built */
@@ -645,6 +650,18 @@ static bool begin_publication(struct leases *l, uint64_t *quiet_ms)
     return true;
 }
 
+/* A restored consumer gets its later reports of overlays only from a sync. A write before that would
+ * replace such a report unseen; see doubt_lost_overlays(). `r` is the node's own entry, or NULL. The
+ * wait costs nothing, because no other node could receive the write earlier. */
+static bool may_lack_report(const struct leases *l,
+                            const struct catalogue_record *r)
+{
+    return catalogue_is_consumer(l->cfg.catalogue) &&
+           (l->synced_ms == 0 ||
+            (r != NULL && !r->is_read &&
+             loop_now_ms(l->cfg.loop) < l->synced_ms + VALUE_WAIT_MS));
+}
+
 /* Twins share one catalogue entry. The entry's timestamps do not go back, so the entry remembers
  * the use under an earlier lease.
  *
@@ -672,6 +689,11 @@ static void publish_lease(struct leases *l, struct lease *lease)
              hash, self);
     hash_map_key(key, strlen(key), &id);
     r = map_get(&l->cfg.catalogue->by_key, &id);
+    if (!has_overlay && !has_doubt && may_lack_report(l, r)) {
+        l->is_publication_due = true;
+        schedule_update(l, QUIET_MS);
+        return;
+    }
     if (r != NULL && !r->is_read)
         r = NULL;
     /* Without a current read, only this report keeps a removed base until its doubt is recorded. */
@@ -775,7 +797,8 @@ static void publish_leases(struct leases *l)
     /* Deletions come first, because a current lease may have the same key as an expired
      * entry. */
     while (l->is_sweep_due && (r = next_entry(l, &it)) != NULL)
-        if (node_id_equal(&r->node, &l->cfg.self) && is_obsolete(l, r))
+        if (node_id_equal(&r->node, &l->cfg.self) && is_obsolete(l, r) &&
+            !may_lack_report(l, r))
             delete_entry(l, r);
     l->is_sweep_due = false;
     for (it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
@@ -1158,6 +1181,9 @@ static void start_pass(struct defer *d)
     l->is_due = l->calls > 0;
     if (l->is_due)
         return;
+    /* catalogue_sync() then waits for the entries of that sync. */
+    if (l->synced_ms == 0 && catalogue_has_synced(l->cfg.catalogue))
+        l->synced_ms = max_u64(loop_now_ms(l->cfg.loop), 1);
     l->calls++;
     catalogue_sync(l->cfg.catalogue, continue_pass, l);
 }

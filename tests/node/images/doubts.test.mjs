@@ -1,10 +1,11 @@
 // Doubtful bases: one full member keeps the base of an overlay that may have been moved.
 
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
+import { succeed } from '../lib/cli.mjs';
 import { admit, formCluster } from '../lib/cluster.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -61,6 +62,8 @@ async function startWithClock(t) {
   return { a, host, skipDays };
 }
 
+const untilListed = (node, ref) => until(`${ref} is listed`, () => node.api('GET', `/images/${ref.replace(':', '/')}`));
+
 const untilRecorded = (node, { ref, hash }) => until(`the doubt of ${ref} is recorded`, async () =>
   (await node.call('GET', `/api/v1/docs/image-catalogue/entries/doubt/${ref.replace(':', '/')}/${hash}/`)).status === 200);
 
@@ -75,8 +78,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     await untilReported(a, host, 4);
     await host.stop();
     await a.api('DELETE', '/images/base/4');
-    rmSync(host.dir, { recursive: true });
-    cpSync(backup, host.dir, { recursive: true });
+    await succeed(['restore', backup, '--data-dir', host.dir]);
     await host.restart({ samePort: true });
     await until('the host has its former reports', async () =>
       (await host.call('GET', '/api/v1/images/base/2')).body.readers?.some(({ overlay }) => overlay));
@@ -96,6 +98,28 @@ describe('doubtful bases', { concurrency: 4 }, () => {
       assert.ok(await survivesPrune(a, image));
       assert.ok(image.bytes.equals(await (await NbdClient.open(t, host.socket, image.hash)).read(0, image.bytes.length)));
     }
+  });
+
+  test('a restored consumer does not overwrite its newer reports before it has reached a member', async (t) => {
+    const { a, host, skipDays } = await startWithClock(t);
+    const [started, readBefore] = await addVersions(a, 3);
+    const backup = join(tempDir(t), 'backup');
+    for (const { ref } of [started, readBefore]) await untilListed(host, ref);
+    await host.succeed(['images', 'get', started.ref, '-o', '-']);
+    await host.api('GET', '/images/base/2/disk', { headers: { range: 'bytes=0-511' } });
+    await until('the read is reported', async () => (await a.api('GET', '/images/base/2')).readers.length === 1);
+    await host.succeed(['backup', backup]);
+    for (const image of [started, readBefore]) await register(t, host, image);
+    await untilReported(a, host, 2);
+    await Promise.all([a.stop(), host.stop()]);
+
+    // The lease in the backup has expired, so the host would delete its entry.
+    skipDays(2);
+    await succeed(['restore', backup, '--data-dir', host.dir]);
+    await host.restart({ samePort: true });
+    await (await NbdClient.open(t, host.socket, started.ref)).read(0, 512);
+    await a.restart({ samePort: true });
+    for (const image of [started, readBefore]) await untilRecorded(a, image);
   });
 
   test('a consumer that was off for days doubts no overlay that is registered, temporary or unregistered', async (t) => {
