@@ -24,5 +24,7 @@ enum data_file_format {
 #define DATA_FOLDERS 2
 extern const char *const data_folders[DATA_FOLDERS];
 
+/* DATA_UNLISTED if no node creates this file. */
 enum data_file_kind data_file_kind(const char *path);
+/* FORMAT_OTHER if nothing is known about the file's content. */
 enum data_file_format data_file_format(const char *path);

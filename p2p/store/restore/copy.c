@@ -25,7 +25,7 @@
 #define ZFS_SUPER_MAGIC 0x2fc12fc1
 #define MIB (UINT64_C(1) << 20)
 
-struct copier {
+struct tree_copy {
     struct restore_work *w;
     struct cloner cloner;
     bool is_dry; /* only add up `done` */
@@ -69,7 +69,7 @@ static bool may_be_link(const char *path)
 
 static bool report_and_poll(void *arg)
 {
-    const struct copier *c = arg;
+    const struct tree_copy *c = arg;
     const struct restore *r = c->w->r;
     uint64_t done = c->done + c->cloner.copied_bytes - c->copied_mark;
 
@@ -80,7 +80,7 @@ static bool report_and_poll(void *arg)
 }
 
 /* Copying cannot tell a read error of the backup from a write error of the data directory. */
-static bool is_unreadable(struct copier *c, int from, const char *name)
+static bool is_unreadable(struct tree_copy *c, int from, const char *name)
 {
     int fd = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     char bytes[65536];
@@ -94,8 +94,9 @@ static bool is_unreadable(struct copier *c, int from, const char *name)
     return n < 0 && errno == EIO;
 }
 
-static enum err copy_file(struct copier *c, int from, int to, const char *name,
-                          const char *path, const struct stat *st)
+static enum err copy_file(struct tree_copy *c, int from, int to,
+                          const char *name, const char *path,
+                          const struct stat *st)
 {
     enum err e = ERR_OK;
 
@@ -112,11 +113,11 @@ static enum err copy_file(struct copier *c, int from, int to, const char *name,
     return e == ERR_OK && report_and_poll(c) ? ERR_CANCELLED : e;
 }
 
-static enum err copy_folder(struct copier *c, int from, int to,
+static enum err copy_folder(struct tree_copy *c, int from, int to,
                             const char *name, const char *path, int depth);
 
 /* `prefix` is the path of the two directories, with its slash. */
-static enum err copy_entries(struct copier *c, int from, int to,
+static enum err copy_entries(struct tree_copy *c, int from, int to,
                              const char *prefix, int depth)
 {
     DIR *d = files_list(from, ".");
@@ -158,7 +159,7 @@ static enum err open_copy_folder(struct restore_work *w, int to,
     return restore_open_folder(to, name, fd, w->em);
 }
 
-static enum err copy_folder(struct copier *c, int from, int to,
+static enum err copy_folder(struct tree_copy *c, int from, int to,
                             const char *name, const char *path, int depth)
 {
     char prefix[PATH_SIZE + 1];
@@ -179,24 +180,24 @@ static enum err copy_folder(struct copier *c, int from, int to,
     return e;
 }
 
-static void init_copier(struct copier *c, struct restore_work *w)
+static void init_copy(struct tree_copy *c, struct restore_work *w)
 {
-    *c = (struct copier){.w = w,
-                         .cloner = {.is_stopped = report_and_poll,
-                                    .arg = c,
-                                    .owner = &w->target.owner}};
+    *c = (struct tree_copy){.w = w,
+                            .cloner = {.is_stopped = report_and_poll,
+                                       .arg = c,
+                                       .owner = &w->target.owner}};
 }
 
 enum err restore_copy_state(struct restore_work *w)
 {
-    struct copier c;
+    struct tree_copy c;
     enum err e;
 
-    init_copier(&c, w);
+    init_copy(&c, w);
     c.is_dry = true;
     e = copy_folder(&c, w->from, -1, "blobs", "blobs", 1);
     w->blob_bytes = c.done;
-    init_copier(&c, w);
+    init_copy(&c, w);
     return e == ERR_OK ? copy_entries(&c, w->from, w->copy, "", 0) : e;
 }
 
@@ -237,10 +238,10 @@ static enum err check_space(struct restore_work *w)
 
 enum err restore_copy_blobs(struct restore_work *w)
 {
-    struct copier c;
+    struct tree_copy c;
     enum err e = check_space(w);
 
-    init_copier(&c, w);
+    init_copy(&c, w);
     c.shows_progress = true;
     return e == ERR_OK ? copy_folder(&c, w->from, w->copy, "blobs", "blobs", 1)
                        : e;
