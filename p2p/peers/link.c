@@ -84,6 +84,21 @@ static void refuse_consumer(const struct peers *p, const struct conn *c,
                                 p->cfg.may_arg);
 }
 
+/* A former member sends the records of the removal, and waits for this node to close the link. Report
+ * the close to the core as a refusal, so that the next dial waits as long as after any other refusal. */
+static void close_as_refused(struct link *l)
+{
+    struct core_event e = {.kind = CORE_DOWN,
+                           .conn = l->number,
+                           .by_peer = true,
+                           .code = NODE_CLOSE_REMOVED,
+                           .text = "this node has left the peer's cluster"};
+
+    l->is_up = false;
+    link_close(l, NODE_CLOSE_BYE, e.text);
+    peers_step(l->peers, &e);
+}
+
 static void give_frame(struct link *l, const struct node_frame *f)
 {
     struct core_event e = {.kind = CORE_FRAME, .conn = l->number, .frame = *f};
@@ -106,8 +121,7 @@ static void give_frame(struct link *l, const struct node_frame *f)
     if (l->has_heard_hello || f->type != NODE_MSG_MEMBERS)
         peers_step(l->peers, &e);
     else if (l->peers->cfg.members == NULL)
-        fail_link(l, NODE_CLOSE_BYE, ERR_REFUSED,
-                  "this node has left the peer's cluster");
+        close_as_refused(l);
     if (f->type == NODE_MSG_MEMBERS && !l->is_over)
         cluster_hear(l, f);
 }

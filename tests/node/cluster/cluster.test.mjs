@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { admit, formCluster, startNode } from '../lib/cluster.mjs';
+import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
@@ -165,6 +165,40 @@ test('a node that has left does not blame its former members', async (t) => {
   await until('the node names the cause', async () => (await member()).last_error === "this node has left the peer's cluster");
   assert.equal((await member()).deeds.broke_protocol, 0);
   assert.doesNotMatch(b.log, /violated/);
+});
+
+test('a node that has left waits before it dials a former member again, unless a command needs that member', async (t) => {
+  const args = ['--peers.retry_max=500ms', '--peers.connect_timeout=1s'];
+  const [a, b, offline] = await Promise.all([start(t), start(t, { args }), start(t)]);
+  await formCluster([a, b]);
+  await until('both are together', () => areTogether([a, b]));
+  assert.doesNotMatch((await b.succeed(['cluster', 'leave'])).err, /invitation/);
+  await until('the member knows', () => areTogether([a]));
+  await b.connect(offline.peer);
+  await offline.stop();
+
+  // The failed dials of the offline peer measure the time in retries.
+  const refusals = () => a.log.split('is refused').length - 1;
+  const failures = async () => (await b.peerNamed(offline.id)).failures;
+  async function assertWaiting() {
+    const [before, failed] = [refusals(), await failures()];
+    await until('the offline peer was dialled often', async () => await failures() >= failed + 5);
+    assert.ok(refusals() - before <= 3, a.log);
+  }
+  await assertWaiting();
+  await b.stopAndRestart();
+  await assertWaiting();
+
+  const before = refusals();
+  await b.connect(a.peer).catch(() => {});
+  await until('connect has dialled', () => refusals() > before);
+
+  const dir = tempDir(t);
+  writeFileSync(join(dir, 'motd'), 'hello');
+  assert.equal(await b.quiet('get', await a.quiet('send', join(dir, 'motd')), '-o', '-'), 'hello');
+
+  await admit(a, b);
+  await untilLinked(a, b);
 });
 
 test('removals on both sides of a partition both apply after it heals', async (t) => {

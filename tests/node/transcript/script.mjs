@@ -561,6 +561,15 @@ async function departure({ atlas, birch, hazel, ivy, oak }) {
 }
 
 /** @param {Hosts} hosts */
+async function leaving({ atlas, ivy }) {
+  await ivy.run('firn cluster leave --stay-closed');
+  await atlas.until('/cluster', ({ members }) => members.every(({ name }) => name !== 'ivy'));
+  await atlas.run('firn cluster invite -q --consumer', { save: 'SECOND_INVITATION' });
+  await ivy.run('firn cluster join $SECOND_INVITATION');
+  await atlas.until('/cluster', { members: [{ name: 'ivy', state: 'online' }] });
+}
+
+/** @param {Hosts} hosts */
 async function tokens({ atlas, laptop }) {
   const headers = { authorization: 'Bearer $TOKEN' };
   await atlas.run('echo only for this test | firn passwd anna --role viewer');
@@ -582,6 +591,6 @@ export async function runScript(transcript, publisher) {
   const trust = `--trust.publishers=${publisher.entry('web', 'large', 'vm', 'config:*')}`;
   await all(Object.entries(LABELS), ([name, labels]) => hosts[name].start([`--node.labels=${labels}`, trust]));
   for (const part of [cluster, peers, summaries, files, tags, names, stoppedService, folders, documents, cleanUp, authors, keys,
-    images, rollouts, configurations, services, monitoring, uploads, overlays, errors, departure, afterwards, tokens, restart])
+    images, rollouts, configurations, services, monitoring, uploads, overlays, errors, departure, afterwards, tokens, restart, leaving])
     await part(hosts);
 }
