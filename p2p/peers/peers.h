@@ -128,6 +128,9 @@ void peers_each_seen_at(const struct peers *p,
                         void (*fn)(const struct addr *a, void *arg), void *arg);
 /* Another member has reported these addresses of a member. */
 void peers_learn(struct peers *p, const struct node_addr *node);
+/* Give the addresses of `node` to the store without delay, so that they are known at the next start.
+ * This neither makes the node a peer nor dials it. */
+void peers_save_addresses(struct peers *p, const struct node_addr *node);
 
 /* ---- the cluster --------------------------------------------------------*/
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "peers/peers_int.h"
 #include "store/store.h"
@@ -193,6 +194,27 @@ static void save_all(struct saved_peers *r)
 void rows_save(struct saved_peers *r, const struct node_id *id)
 {
     save_soon(r, id, SAVE_PAUSE_MS);
+}
+
+void peers_save_addresses(struct peers *p, const struct node_addr *node)
+{
+    const struct peer *known = core_peer(p->core, &node->id);
+    uint64_t now_ms = clock_wall_ms();
+    struct peer peer = {.id = node->id,
+                        .discovered_by = PEER_SOURCE_STATIC,
+                        .first_seen_ms = now_ms};
+    struct store_peer row;
+
+    /* The store may have a row that the core does not know yet. */
+    if (!p->is_loaded)
+        return;
+    if (known != NULL)
+        peer = *known;
+    peer.last_seen_ms = now_ms;
+    for (size_t i = 0; i < node->len; i++)
+        (void)peer_add_addr(&peer, &node->addrs[i], PEER_SOURCE_STATIC, now_ms);
+    row_from_peer(&peer, &row);
+    store_peer_save(p->cfg.store, &row, NULL, NULL);
 }
 
 void rows_forget(struct saved_peers *r, const struct node_id *id)

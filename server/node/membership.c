@@ -460,8 +460,13 @@ static enum err save_change(const struct cluster_change *x)
 static void start_change(struct cluster_change *x)
 {
     struct node *n = x->node;
-    enum err e = save_change(x);
+    enum err e;
 
+    /* A node that is killed right after its join needs the address of a member. The store commits
+     * the address no later than the new documents, and therefore before the join ends. */
+    if (x->from.len > 0 && n->peers != NULL)
+        peers_save_addresses(n->peers, &x->from);
+    e = save_change(x);
     if (e != ERR_OK) {
         free_cluster(x->next);
         end_change(x, e, &(struct errmsg){0});

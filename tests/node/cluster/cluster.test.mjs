@@ -201,6 +201,14 @@ test('a node that has left waits before it dials a former member again, unless a
   await untilLinked(a, b);
 });
 
+test('a consumer that is killed right after its join finds the cluster again', async (t) => {
+  const [a, b] = await Promise.all([start(t), start(t)]);
+  await b.quiet('cluster', 'join', await a.quiet('cluster', 'new', '--consumer'));
+  // The member does not know the new port, so the consumer has to dial.
+  await b.killAndRestart();
+  await untilLinked(a, b);
+});
+
 test('removals on both sides of a partition both apply after it heals', async (t) => {
   const nodes = await Promise.all([start(t), start(t), start(t), start(t)]);
   const [a, b, c, d] = nodes;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, admit, startCluster, startNode, untilLinked, untilPeersSaved } from '../lib/cluster.mjs';
+import { addMember, admit, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Deployment } from '../lib/deployment.mjs';
@@ -365,7 +365,6 @@ describe('rollouts', { concurrency: 3 }, () => {
     assert.ok(await has(host, image));
     await host.untilLogged(/shared setting images.grace is 7m/);
     await until('the topology has the site', async () => (await hub.topology()).nodes.some(({ site }) => site === 'lab'));
-    await untilPeersSaved(host);
     await host.killAndRestart({ samePort: true });
     assert.deepEqual((await host.api('GET', '/nodes')).items[0].labels, { role: 'gpu', site: 'lab' });
 

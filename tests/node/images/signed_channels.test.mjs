@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, admit, startCluster, startNode, untilNodes, untilPeersSaved } from '../lib/cluster.mjs';
+import { addMember, admit, startCluster, startNode, untilNodes } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { callKey } from '../lib/kv.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -128,7 +128,6 @@ describe('signed channels', { concurrency: 3 }, () => {
     const hosts = await Promise.all([1, 2, 3].map(() => startNode(t, { args: trusting(ci) })));
     for (const host of hosts) await admit(member, host, '--consumer');
     await addVersions(t, [member, ...hosts], ci, 4);
-    for (const host of hosts) await untilPeersSaved(host);
     // The catalogue entry races with the keys, so there are several rounds.
     for (const version of [1, 2, 3, 4]) {
       for (const host of hosts) await host.kill9();

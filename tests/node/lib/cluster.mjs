@@ -45,10 +45,6 @@ export async function admit(member, node, ...flags) {
   return node;
 }
 
-/** A node saves its peers a moment after it has met them. If it is killed earlier, it has no address to dial. */
-export const untilPeersSaved = (node) => until('the node has saved its peers', async () =>
-  (await node.api('GET', '/diag/tasks')).items.some((it) => it.name === 'peers.save' && it.runs > 0));
-
 /** Wait until `node` has a link to each of `others`, and each of them has one to `node`. */
 export async function untilLinked(node, ...others) {
   for (const other of others) {
