@@ -133,8 +133,8 @@ void discovery_announce(struct discovery *d, const struct addr *addrs,
  * query then do so more often. */
 void discovery_set_looking(struct discovery *d, bool is_looking);
 
-/* Ask the sources that can find a node by its id (dns, dht). The results arrive
- * through `seen`. A request that is repeated soon has no effect. */
+/* Ask the sources that can find a node by its id (dns, dht, and static for an entry with a
+ * host name). The results arrive through `seen`. dns and dht ignore a request that is repeated soon. */
 void discovery_resolve(struct discovery *d, const struct node_id *id);
 
 enum discovery_state {

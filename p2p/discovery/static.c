@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "crypto/ticket.h"
 #include "discovery/discovery.h"
 #include "discovery/discovery_int.h"
@@ -21,6 +22,9 @@
  *    A name without an id is a group of nodes that come and go, as in containers:
  *    it is looked up every GROUP_EVERY_MS, and every LOOKING_EVERY_MS while peers
  *    are missing. All its addresses are told each time.
+ *    A name with an id gets extra look-ups: every LOOKING_EVERY_MS while peers are
+ *    missing, and on discovery_resolve(). source_seen() ignores unchanged addresses,
+ *    so these look-ups do not end the backoff of the dials to a dead peer.
  * 3. A name that cannot be looked up is a fault and tried again, more and more
  *    slowly; the addresses it had before stay. The other entries do not
  *    notice, so the source is RUNNING from the beginning. */
@@ -34,8 +38,10 @@ struct static_node {
     struct static_entry is;
     struct addr addrs[NODE_ADDR_MAX]; /* of is.host, with is.port */
     size_t addrs_len;
-    bool is_asked;    /* a look-up is under way */
-    uint64_t next_ms; /* when to look up, on the loop's clock */
+    bool is_asked;     /* a look-up is under way */
+    bool is_extra;     /* the latest look-up began before `next_ms` */
+    uint64_t next_ms;  /* when to look up, on the loop's clock */
+    uint64_t extra_ms; /* the same for an extra look-up; UINT64_MAX: none */
     struct backoff backoff;
 };
 
@@ -111,11 +117,27 @@ static uint64_t lookup_every_ms(const struct static_node *e)
     return e->s->is_looking ? LOOKING_EVERY_MS : GROUP_EVERY_MS;
 }
 
+static bool has_id_and_name(const struct static_node *e)
+{
+    return !e->is.is_any && e->is.host[0] != '\0';
+}
+
+static void plan_extra_lookup(struct static_node *e)
+{
+    e->extra_ms = e->s->is_looking && has_id_and_name(e)
+                      ? loop_now_ms(e->s->loop) + LOOKING_EVERY_MS
+                      : UINT64_MAX;
+}
+
 static void failed(struct static_node *e, enum err why)
 {
     enum discovery_fault f = why == ERR_TIMEOUT ? DISCOVERY_FAULT_TIMEOUT
                                                 : DISCOVERY_FAULT_UNRESOLVABLE;
 
+    plan_extra_lookup(e);
+    /* The regular look-ups report the fault, so that it does not fill the log. */
+    if (e->is_extra)
+        return;
     e->backoff.max_ms = lookup_every_ms(e);
     e->next_ms = loop_now_ms(e->s->loop) + backoff_fail(&e->backoff, 0);
     source_fault(e->s->host, f,
@@ -146,8 +168,11 @@ static void found(struct static_node *e, const struct addr *addrs, size_t len)
 {
     struct addr all[RESOLVER_MAX_ADDRS];
 
-    backoff_reset(&e->backoff);
-    e->next_ms = loop_now_ms(e->s->loop) + lookup_every_ms(e);
+    if (!e->is_extra) {
+        backoff_reset(&e->backoff);
+        e->next_ms = loop_now_ms(e->s->loop) + lookup_every_ms(e);
+    }
+    plan_extra_lookup(e);
     source_ran(e->s->host);
     if (e->is.is_any) {
         len = take_addrs(e, addrs, len, all, RESOLVER_MAX_ADDRS);
@@ -164,6 +189,11 @@ static bool needs_look(const struct static_node *e)
     return !e->is_asked && (e->is.host[0] != '\0' || e->is.is_any);
 }
 
+static uint64_t due_ms(const struct static_node *e)
+{
+    return min_u64(e->next_ms, e->extra_ms);
+}
+
 /* Look at the entries again when the next one is due. */
 static void set_timer(struct static_source *s)
 {
@@ -172,8 +202,8 @@ static void set_timer(struct static_source *s)
     for (size_t i = 0; i < s->len; i++) {
         const struct static_node *e = &s->entries[i];
 
-        if (needs_look(e) && e->next_ms < next)
-            next = e->next_ms;
+        if (needs_look(e) && due_ms(e) < next)
+            next = due_ms(e);
     }
     if (next == UINT64_MAX)
         timer_stop(s->timer);
@@ -230,8 +260,10 @@ static void look_up_due(struct static_source *s)
     for (size_t i = 0; i < s->len; i++) {
         struct static_node *e = &s->entries[i];
 
-        if (needs_look(e) && e->next_ms <= now)
-            look_up(e);
+        if (!needs_look(e) || due_ms(e) > now)
+            continue;
+        e->is_extra = e->next_ms > now;
+        look_up(e);
     }
     set_timer(s);
 }
@@ -249,9 +281,28 @@ static void static_set_looking(void *self, bool is_looking)
     uint64_t soon = loop_now_ms(s->loop) + LOOKING_EVERY_MS;
 
     s->is_looking = is_looking;
-    for (size_t i = 0; i < s->len && is_looking; i++)
-        if (s->entries[i].is.is_any && s->entries[i].next_ms > soon)
-            s->entries[i].next_ms = soon;
+    for (size_t i = 0; i < s->len; i++) {
+        struct static_node *e = &s->entries[i];
+
+        plan_extra_lookup(e);
+        if (is_looking && e->is.is_any && e->next_ms > soon)
+            e->next_ms = soon;
+    }
+    set_timer(s);
+}
+
+/* A node that has other peers stops looking five minutes after it has lost one.
+ * Failed dials still lead here, so a name that moves later is also followed. */
+static void static_resolve(void *self, const struct node_id *id)
+{
+    struct static_source *s = self;
+
+    for (size_t i = 0; i < s->len; i++) {
+        struct static_node *e = &s->entries[i];
+
+        if (has_id_and_name(e) && node_id_equal(&e->is.node.id, id))
+            e->extra_ms = loop_now_ms(s->loop);
+    }
     set_timer(s);
 }
 
@@ -290,6 +341,7 @@ static void read_entries(struct static_source *s,
         (void)status;
         e->s = s;
         e->next_ms = loop_now_ms(s->loop);
+        e->extra_ms = UINT64_MAX;
     }
     s->len = cfg->entries_len;
 }
@@ -339,6 +391,7 @@ const struct source_ops static_source = {
     .open = static_open,
     .close = static_close,
     .set_looking = static_set_looking,
+    .resolve = static_resolve,
 };
 
 /* Digits and dots alone would be an address written wrongly. */

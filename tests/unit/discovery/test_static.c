@@ -266,3 +266,89 @@ TEST(static_source, of_an_answer_with_thousands_of_addresses_a_part_is_taken)
     dns_server_stop(&dns);
     watch_close(&w);
 }
+
+/* ---- names that move ----------------------------------------------------*/
+
+/* With a TTL of 0, the resolver caches none of these. */
+static const struct dns_rule hub[] = {
+    {"hub.example", DNS_A, DNS_DATA, "192.0.2.3", 0},
+    {"hub.example", DNS_A, DNS_DATA, "192.0.2.4", 0},
+    {NULL}};
+static const struct dns_rule hub_rotated[] = {
+    {"hub.example", DNS_A, DNS_DATA, "192.0.2.4", 0},
+    {"hub.example", DNS_A, DNS_DATA, "192.0.2.3", 0},
+    {NULL}};
+static const struct dns_rule hub_moved[] = {
+    {"hub.example", DNS_A, DNS_DATA, "192.0.2.9", 0}, {NULL}};
+
+static void start_hub(struct watch *w, struct dns_server *dns)
+{
+    char text[256];
+
+    make_id();
+    start_any(w, dns, hub, entry("@hub.example:7", text));
+    WATCH_UNTIL(w, w->last.node.len == 2);
+}
+
+static void await_move(struct watch *w)
+{
+    char at[ADDR_TEXT_SIZE];
+
+    WATCH_UNTIL(w, w->last.node.len == 1);
+    addr_format(&w->last.node.addrs[0], at);
+    CHECK_STR(at, "192.0.2.9:7");
+}
+
+TEST(static_source, a_moved_name_is_followed_while_peers_are_missing)
+{
+    struct dns_server dns;
+    struct watch w;
+
+    start_hub(&w, &dns);
+    dns.rules = hub_moved;
+    discovery_set_looking(w.d, true);
+    await_move(&w);
+    dns_server_stop(&dns);
+    watch_close(&w);
+}
+
+TEST(static_source, an_extra_lookup_reports_only_changed_addresses)
+{
+    struct dns_server dns;
+    struct watch w;
+    uint64_t runs;
+    unsigned seen;
+
+    start_hub(&w, &dns);
+    seen = w.seen;
+    runs = watch_status(&w).runs;
+    dns.rules = hub_rotated;
+    discovery_resolve(w.d, &w.last.node.id);
+    WATCH_UNTIL(&w, watch_status(&w).runs > runs);
+    dns.rules = hub_moved;
+    discovery_resolve(w.d, &w.last.node.id);
+    await_move(&w);
+    CHECK_EQ_U64(w.seen, seen + 1);
+    dns_server_stop(&dns);
+    watch_close(&w);
+}
+
+TEST(static_source, an_extra_lookup_that_fails_is_not_a_fault)
+{
+    static const struct dns_rule none[] = {{NULL}};
+    struct dns_server dns;
+    struct watch w;
+    unsigned asked;
+
+    start_hub(&w, &dns);
+    asked = dns.asked;
+    dns.rules = none;
+    discovery_resolve(w.d, &w.last.node.id);
+    WATCH_UNTIL(&w, dns.asked >= asked + 2); /* A and AAAA */
+    dns.rules = hub_moved;
+    discovery_set_looking(w.d, true);
+    await_move(&w);
+    CHECK_EQ_U64(watch_status(&w).faults[DISCOVERY_FAULT_UNRESOLVABLE], 0);
+    dns_server_stop(&dns);
+    watch_close(&w);
+}
