@@ -5925,6 +5925,8 @@ paths:
         **Without `stay_closed`, any node on the local network can afterwards find the files of
         this node by name and download them**, unless `open_without_cluster` of
         `GET /api/v1/access` is false. The node then logs a warning.
+
+        If `join` of `GET /api/v1/cluster` is not null, the node tries to join again at its next start.
       parameters:
         - name: stay_closed
           in: query
@@ -8052,6 +8054,11 @@ components:
             has left, and waits for a new invitation or a restart.
         reason: {type: [string, "null"], description: Why this node has not joined.}
         failed_attempts: {type: integer, format: int64, minimum: 0, description: Counted since the node started.}
+        source:
+          type: string
+          description: |
+            The settings or files that make the node join, as a phrase such as `the setting cluster.join`.
+            Unless they are removed, a node that has left tries to join again at its next start.
     FeatureLevel:
       description: |
         The cluster uses new stored and wire formats only when every member supports them.

@@ -606,15 +606,16 @@ bool cluster_confirm(const char *question)
 }
 
 /* Would the files become open to anyone when the node leaves its cluster? */
-static enum err check_opening(struct cli *c, bool *opens, struct errmsg *em)
+static enum err check_opening(struct cli *c, const json_t *cluster, bool *opens,
+                              struct errmsg *em)
 {
-    json_auto_t *cluster = NULL, *access = NULL;
-    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+    json_auto_t *access = NULL;
     const char *state = api_str(cluster, "state");
+    enum err e;
 
     *opens = false;
     if (strcmp(state, "member") != 0 && strcmp(state, "removed") != 0)
-        return e;
+        return ERR_OK;
     e = api_find(c, ACCESS_PATH, API_ABSENT(API_UNSUPPORTED), &access, em);
     /* Older nodes report only `peers`. */
     *opens = !json_is_array(json_object_get(access, "peers")) &&
@@ -622,18 +623,41 @@ static enum err check_opening(struct cli *c, bool *opens, struct errmsg *em)
     return e;
 }
 
+/* Not a note: --quiet and --json must not hide it. */
+static void warn_about_rejoin(const json_t *join)
+{
+    const char *source = api_str(join, "source");
+    char line[400];
+
+    if (!json_is_object(join))
+        return;
+    fputs("Warning: at its next start, this node tries to join with its "
+          "configured invitation.\n",
+          stderr);
+    /* Older nodes do not report the source. */
+    snprintf(line, sizeof line, "To prevent that, remove %s.",
+             *source != '\0'
+                 ? source
+                 : "the invitation from /etc/firn/join or from the settings");
+    term_line(stderr, line);
+}
+
 static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
-    bool stays_closed = opts_has(o, "stay-closed"), opens = false;
-    enum err e = stays_closed ? ERR_OK : check_opening(c, &opens, em);
-    bool asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
-                term_is_tty(stderr);
+    bool stays_closed = opts_has(o, "stay-closed"), opens = false, asks;
+    json_auto_t *cluster = NULL;
+    /* A login of the cluster ends with the membership, so this request comes first. */
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
+    if (e == ERR_OK && !stays_closed)
+        e = check_opening(c, cluster, &opens, em);
     if (e == ERR_OK)
         e = drain_confirm_loss(c, o, NULL, &(uint64_t){0}, em);
     if (e != ERR_OK)
         return e;
+    asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
+           term_is_tty(stderr);
     if (asks &&
         !cluster_confirm("Without a cluster, any node on the local network can "
                          "find and download the\n"
@@ -660,6 +684,7 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     else
         cli_note(c, "Left the cluster.%s",
                  opens ? "" : " The files stay closed; see `firn access`.");
+    warn_about_rejoin(json_object_get(cluster, "join"));
     return ERR_OK;
 }
 
@@ -1438,7 +1463,11 @@ static const struct cmd cluster_subcommands[] = {
          "\n"
          "With --stay-closed, other nodes need a ticket to download. This\n"
          "restriction lasts until this node joins a cluster again or you\n"
-         "change the access rule with `firn access`.",
+         "change the access rule with `firn access`.\n"
+         "\n"
+         "A node with an invitation in /etc/firn/join or in its settings "
+         "tries\n"
+         "to join again at its next start. The command names what to remove.",
      .options = leave_options,
      .exec = cmd_cluster_leave},
     {0},

@@ -1,6 +1,7 @@
 #include "server/node/provision.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -168,6 +169,30 @@ static enum err read_founder(const struct config *c, struct founder_secret *out,
 static bool has_founder(const struct config *c)
 {
     return *c->cluster_founder != '\0' || *c->cluster_founder_file != '\0';
+}
+
+/* Append the setting or file that supplies `name`, which is "join" or "founder". systemd passes only
+ * a copy of a credential, so the function names the path that Firn's own units load. */
+static void add_source(struct provision_status *s, const char *name,
+                       const char *value, const char *file)
+{
+    const char *credentials = getenv("CREDENTIALS_DIRECTORY");
+    size_t len = strlen(s->source), space = sizeof s->source - len;
+    const char *separator = len > 0 ? " and " : "";
+
+    if (*value == '\0' && *file == '\0')
+        return;
+    if (credentials != NULL && *credentials != '\0' && *file != '\0' &&
+        strncmp(file, credentials, strlen(credentials)) == 0)
+        snprintf(s->source + len, space,
+                 "%sthe file %s/%s (the systemd credential firn.%s)", separator,
+                 strstr(credentials, "/run/user/") == credentials
+                     ? "~/.config/firn"
+                     : "/etc/firn",
+                 name, name);
+    else
+        snprintf(s->source + len, space, "%sthe setting cluster.%s%s",
+                 separator, name, *file != '\0' ? "_file" : "");
 }
 
 static enum err become_founder(struct provision *p, struct errmsg *em)
@@ -515,6 +540,9 @@ enum err node_provision_open(struct node *n, struct errmsg *em)
     n->cluster.provision = p;
     p->node = n;
     p->status.state = PROVISION_JOINING;
+    add_source(&p->status, "join", c->cluster_join, c->cluster_join_file);
+    add_source(&p->status, "founder", c->cluster_founder,
+               c->cluster_founder_file);
     backoff_init(&p->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
     return has_founder(c) ? become_founder(p, em) : ERR_OK;
 }

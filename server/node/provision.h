@@ -37,6 +37,7 @@ struct provision_status {
     uint64_t attempts;    /* failed rounds since the node started */
     struct errmsg reason; /* why the node has not joined; "" if it has */
     bool has_left;        /* by `firn cluster leave` */
+    char source[200]; /* what makes the node join: "the setting cluster.join" */
 };
 
 /* Add a warning for a setting that has no effect. Any thread. */

@@ -113,9 +113,10 @@ json_t *json_provision(const struct provision_status *s)
 {
     if (s->state == PROVISION_OFF)
         return json_null();
-    return json_pack("{s:s, s:o, s:o}", "state", provision_state_name(s->state),
-                     "reason", json_text(s->reason.text), "failed_attempts",
-                     json_u64(s->attempts));
+    return json_pack("{s:s, s:o, s:o, s:s}", "state",
+                     provision_state_name(s->state), "reason",
+                     json_text(s->reason.text), "failed_attempts",
+                     json_u64(s->attempts), "source", s->source);
 }
 
 static void node_run(void *arg)

@@ -191,3 +191,13 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 });
+
+test('Leave names the setting that makes a provisioned node rejoin', { skip: missing }, async (t) => {
+  const invitation = await (await startNode(t)).quiet('cluster', 'new', '--reusable');
+  const host = await startNode(t, { env: { FIRN_CLUSTER_JOIN: invitation } });
+  await until('the host has joined', async () => (await host.api('GET', '/cluster')).join.state === 'joined');
+  const page = await openPage(await (await openBrowser(t)).newContext(), host.url('/#/nodes'));
+  await choose(row(page, host), 'Leave cluster…');
+  await shows(dialog(page), /next start[^]*remove the setting cluster\.join\./);
+  assert.doesNotMatch(await dialog(page).innerText(), /needs a new invitation/);
+});

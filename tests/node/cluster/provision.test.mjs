@@ -122,7 +122,8 @@ describe('provisioning', { concurrency: 3 }, () => {
     const [member, other] = await Promise.all([startWithFlags(t), prepare(t)]);
     const node = await startWith(t, await member.quiet('cluster', 'new', '--reusable'));
     await joinState(node, 'joined');
-    await node.quiet('cluster', 'leave');
+    assert.match((await node.succeed(['cluster', 'leave', '-q'])).err,
+      /next start.*invitation\.\nTo prevent that, remove the setting cluster\.join\.\n/);
     await joinState(node, 'stopped', /has left/);
     assert.equal((await clusterOf(node)).state, 'none');
     await node.stopAndRestart();
@@ -133,6 +134,19 @@ describe('provisioning', { concurrency: 3 }, () => {
     await joinState(again, 'ignored', /another cluster/);
     assert.equal((await clusterOf(again)).founder, member.id);
     await again.stop();
+  });
+
+  test('an installed host stays out if the file that `cluster leave` names is removed', async (t) => {
+    const [member, dir] = [await startWithFlags(t), tempDir(t)];
+    writeFileSync(join(dir, 'firn.join'), await member.quiet('cluster', 'new', '--reusable', '--consumer'));
+    const host = await startWithFlags(t, [], { env: { CREDENTIALS_DIRECTORY: dir } });
+    await joinState(host, 'joined');
+    assert.match((await host.succeed(['cluster', 'leave', '--stay-closed'])).err, /remove the file \/etc\/firn\/join /);
+    // The unit substitutes a newline for a missing file.
+    writeFileSync(join(dir, 'firn.join'), '\n');
+    await host.stopAndRestart();
+    const { state, join: joining } = await clusterOf(host);
+    assert.deepEqual([state, joining], ['none', null]);
   });
 
   test('an expired node rejoins while it runs; a removed one waits for a new invitation',

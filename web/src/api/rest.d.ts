@@ -1,7 +1,7 @@
 // Written by types.mjs from openapi.yaml.
 declare namespace Rest {
   type Cluster = { "state": "none" | "secret" | "member" | "removed"; "name": string | null; "founder": string | null; "members": (Member)[]; "keys": ClusterKeys; "feature_level": FeatureLevel; "join"?: ClusterJoinState };
-  type ClusterJoinState = { "state": "joining" | "joined" | "ignored" | "stopped"; "reason": string | null; "failed_attempts": number } | null;
+  type ClusterJoinState = { "state": "joining" | "joined" | "ignored" | "stopped"; "reason": string | null; "failed_attempts": number; "source"?: string } | null;
   type FeatureLevel = { "current": number; "supported": number; "held_back_by": ({ "id": string; "name": string | null; "reason": "offline" | "setting" | "older_version" | "unsupported" })[] } | null;
   type ClusterKeys = { "state": "none" | "waiting" | "no_leader" | "ready" | "failed"; "error": string | null; "leader": string | null; "voters": (string)[]; "term": number; "revision": number };
   type Key = { "key": string; "value": string | null; "value_b64"?: string; "revision": number; "created": number; "ttl_s": number | null };

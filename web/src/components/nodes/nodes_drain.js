@@ -244,14 +244,17 @@ async function remove(row) {
 
 /** @param {NodeRow} row */
 export async function leave(row) {
-  const [content, access] = await Promise.all([lostContent(row), call('GET', routes.access())]);
+  const [content, access, { join }] =
+    await Promise.all([lostContent(row), call('GET', routes.access()), call('GET', routes.ownCluster())]);
   const opens = access.open_without_cluster && !Array.isArray(access.peers);
   confirmLoss({
     title: 'Leave the cluster?', confirm: 'Leave',
     lost: html`<div class="loss">
       ${content}
       <p>${row.name} keeps its files and documents. It loses the cluster’s consistent keys and the
-        files of other members, and needs a new invitation to rejoin.</p>
+        files of other members${join ? '' : ', and needs a new invitation to rejoin'}.</p>
+      ${join && html`<p>At its next start, ${row.name} tries to join with its configured invitation. To prevent that,
+        remove ${join.source ?? 'the invitation from its settings'}.</p>`}
       ${opens && html`<${Check} name="closed" checked>Keep the files closed. Otherwise any node on
         the local network can find and download them.</${Check}>`}</div>`,
     run: ({ closed }) => depart(row.id, async () => {
