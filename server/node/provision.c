@@ -334,7 +334,8 @@ static const char *explain_round(const struct provision *p,
                "invitation into cluster.join or cluster.join_file. Add "
                "--consumer if the node is to be a consumer.";
     if (p->refusal == JOIN_CANNOT_ADMIT)
-        return "Only ephemeral members respond, and they cannot admit nodes.";
+        return "Only ephemeral members respond, or consumers. Neither can "
+               "admit nodes, so this node must reach a permanent full member.";
     if (p->refusal >= JOIN_UNEXPLAINED && p->refusal_text.text[0] != '\0')
         return p->refusal_text.text;
     if ((p->refusal == JOIN_NO_CLUSTER || p->refusal == JOIN_OTHER_CLUSTER) &&

@@ -149,6 +149,14 @@ describe('provisioning', { concurrency: 3 }, () => {
     assert.deepEqual([state, joining], ['none', null]);
   });
 
+  test('a node that reaches only a consumer names that obstacle', async (t) => {
+    const prepared = await prepare(t, '--consumer');
+    const founder = await startFounder(t, prepared, [BOOTSTRAP]);
+    const consumer = await startWith(t, prepared.consumer, [via(founder)]);
+    await joinState(consumer, 'joined');
+    await joinState(await startWith(t, prepared.consumer, [via(consumer)]), 'joining', /consumers.*full member/);
+  });
+
   test('an expired node rejoins while it runs; a removed one waits for a new invitation',
     async (t) => {
       const fast = ['--peers.ping_interval=500ms', '--peers.dead_after=2s'];
