@@ -271,7 +271,11 @@ void drain_warn_about_overlays(const json_t *loss, const char *name)
     fputs("If such a version is deleted, the cluster keeps it only until it "
           "needs the space.\n"
           "Register each overlay that you still need on a member, with `firn "
-          "images overlay --register`.\n",
+          "images overlay --register`.\n"
+          "Outside the cluster, the node's VMs cannot fetch missing blocks. To "
+          "keep such a VM\n"
+          "running, first run `firn images pin` for its base on that node, and "
+          "wait for the download.\n",
           stderr);
 }
 

@@ -100,6 +100,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
       await choose(row(at, birch), action);
       await shows(dialog(at), /the cluster loses:\s*image debian:12/);
       await shows(dialog(at), /no longer protect these bases:\s*debian:12 \(.*web\.qcow2\)/);
+      await shows(dialog(at), /VMs on birch cannot fetch missing blocks/);
       await press(at, 'Cancel');
     }
     assert.equal((await clusterOf(atlas)).members.length, 2);

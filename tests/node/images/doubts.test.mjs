@@ -217,6 +217,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     assert.doesNotMatch((await a.succeed(['cluster', 'remove', runner.id])).err, /overlay/);
     const { err } = await a.succeed(['cluster', 'remove', b.id]);
     assert.ok(err.includes(`no longer protect these bases:\n  base:4  ${file}\nIf`), err);
+    assert.match(err, /VMs cannot fetch missing blocks[^]*firn images pin/);
     await untilDeleted(a, 4);
     await untilHolders(a, '4 on a');
     assert.ok(await survivesPrune(a, base));

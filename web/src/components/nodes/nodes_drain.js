@@ -140,7 +140,9 @@ function OverlayWarning({ drain: { overlays = [], overlay_count: all = 0 }, name
       ${all > listed.length && html`<li>and ${all - listed.length} more</li>`}
     </ul>
     <p>If such a version is deleted, the cluster keeps it only until it needs the space. Register each overlay that
-      you still need on a member, with <code>firn images overlay --register</code>.</p>`;
+      you still need on a member, with <code>firn images overlay --register</code>.</p>
+    <p>Outside the cluster, the VMs on ${name} cannot fetch missing blocks. To keep such a VM running, first
+      run <code>firn images pin</code> for its base on ${name}, and wait for the download.</p>`;
 }
 
 /** A demoted node stays, and keeps its overlays. @param {{ drain: Rest.Drain | null | undefined, name: string, stays?: boolean }} props */
