@@ -1202,7 +1202,7 @@ static const struct opt code_options[] = {
     {"expires", 0, "TIME", OPT_NOTHING,
      "lifetime of the invitation (default 1h)"},
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
-     "address to put in the invitation; up to three"},
+     "address to store, as an IP address; up to three"},
     {0},
 };
 
@@ -1316,7 +1316,11 @@ static const struct cmd cluster_subcommands[] = {
          "\n"
          "With --consumer --replace, a reinstalled host takes the place and\n"
          "labels of the offline consumer that has its name. A running node or\n"
-         "a full member is never replaced.",
+         "a full member is never replaced.\n"
+         "\n"
+         "A host name in --address is resolved once, and the invitation "
+         "stores\n"
+         "its IP address. Only `firn cluster prepare` stores the name itself.",
      .options = code_options + 1,
      .exec = cmd_cluster_invite},
     {.name = "cluster prepare",
@@ -1374,7 +1378,8 @@ static const struct cmd cluster_subcommands[] = {
          "reject a removed node immediately, and that node needs a new\n"
          "invitation to rejoin. All reusable invitations are revoked, because\n"
          "the node may know them. If its machine was destroyed, keep them\n"
-         "with --keep-invitations.\n"
+         "with --keep-invitations. The invitations that the removed node\n"
+         "created end in either case.\n"
          "\n"
          "With --drain, the command drains each node, and removes it only if\n"
          "the cluster confirms that nothing is lost. Without --drain, it "
