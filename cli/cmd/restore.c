@@ -291,9 +291,7 @@ const struct cmd restore_commands[] = {
          "again. Until then, the node has its former data or refuses to "
          "start.\n"
          "\n"
-         "  sudo systemctl stop firnd\n"
          "  sudo firn restore /backup/firn\n"
-         "  sudo systemctl start firnd\n"
          "\n"
          "See also docs/backup.md.",
      .options = restore_options,

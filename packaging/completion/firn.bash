@@ -155,6 +155,7 @@ _firn()
         events) kind=nothing; options=" --types --since --url --node --json --quiet --verbose --help " ;;
         audit) kind=nothing; options=" --follow --lines --since --name --from --target --refused --url --node --json --quiet --verbose --help " ;;
         backup) kind=files; options=" --data-dir --url --node --json --quiet --verbose --help " ;;
+        restore) kind=files; options=" --data-dir --force --url --node --json --quiet --verbose --help " ;;
         demo) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         help) kind=commands; options=" --all --url --node --json --quiet --verbose --help " ;;
         completion) kind=shells; options=" --url --node --json --quiet --verbose --help " ;;
@@ -361,6 +362,7 @@ _firn()
         audit:--from) kind=nothing ;;
         audit:--target) kind=nothing ;;
         backup:--data-dir) kind=files ;;
+        restore:--data-dir) kind=files ;;
         *:--url) kind=nothing ;;
         *:--node) kind=nodes ;;
     esac
@@ -374,7 +376,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish follow config cluster access dashboard remote login logout use passwd user token publisher node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish follow config cluster access dashboard remote login logout use passwd user token publisher node version nodes doctor diag logs events audit backup restore demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

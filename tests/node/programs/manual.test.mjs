@@ -22,6 +22,7 @@ import { STEP_MS, until } from '../lib/wait.mjs';
 const NOT_RUN_IN_HELP = {
   'firn login --default https://192.0.2.7:8420': 'names another host',
   'export FIRN_URL=https://HOST:8420': 'names another host',
+  'sudo firn restore': 'needs a stopped node; programs/restore.test.mjs runs the command',
   'bash:  source': 'changes the shell of the user; cli/help.test.mjs runs the scripts',
   'zsh:   firn completion': 'the same',
   'fish:  firn completion': 'the same',
