@@ -266,7 +266,7 @@ static enum err cmd_restore(struct cli *c, const struct opts *o,
 
 static const struct opt restore_options[] = {
     {"data-dir", 0, "DIR", OPT_FILES,
-     "data directory to restore into (default: that of firnd)"},
+     "data directory (default: that of firnd)"},
     {"force", 0, NULL, OPT_NOTHING, "restore a backup that has damaged files"},
     {0},
 };
@@ -276,19 +276,15 @@ const struct cmd restore_commands[] = {
      .synopsis = "BACKUP",
      .summary = "replace the data of a stopped node with a backup",
      .help =
-         "Copy BACKUP, a directory that `firn backup` has written, into the "
-         "data\n"
-         "directory of the local node. The node must be stopped. The command\n"
-         "verifies the copy before it changes anything, never writes to "
-         "BACKUP,\n"
-         "and prints the next steps. It requires root or the account that "
-         "runs\n"
-         "the node.\n"
+         "Copy BACKUP, a directory that `firn backup` has written, into the\n"
+         "data directory of the local node. The node must be stopped. The\n"
+         "command verifies the copy before it changes anything, never writes\n"
+         "to BACKUP, and prints the next steps. It requires root or the\n"
+         "account that runs the node.\n"
          "\n"
          "The former data moves into the subdirectory before-restore-TIME, so\n"
-         "the disk needs space for both. If the command is interrupted, run "
-         "it\n"
-         "again. Until then, the node has its former data or refuses to "
+         "the disk needs space for both. If the command is interrupted, run\n"
+         "it again. Until then, the node has its former data or refuses to\n"
          "start.\n"
          "\n"
          "  sudo firn restore /backup/firn\n"

@@ -580,7 +580,7 @@ complete -c firn -n '__firn_at ' -a backup -d 'copy all data of the node to a di
 complete -c firn -n '__firn_in backup' -l data-dir -r -F -d 'data directory of a node that is not running'
 complete -c firn -n '__firn_in backup' -F
 complete -c firn -n '__firn_at ' -a restore -d 'replace the data of a stopped node with a backup'
-complete -c firn -n '__firn_in restore' -l data-dir -r -F -d 'data directory to restore into (default: that of firnd)'
+complete -c firn -n '__firn_in restore' -l data-dir -r -F -d 'data directory (default: that of firnd)'
 complete -c firn -n '__firn_in restore' -l force -d 'restore a backup that has damaged files'
 complete -c firn -n '__firn_in restore' -F
 complete -c firn -n '__firn_at ' -a demo -d 'try Firn with a temporary cluster'
