@@ -225,9 +225,14 @@ static void note_result(struct hold *h, enum hold_event event, enum err e)
 static void note_removal(enum store_change change, const struct hash *hash,
                          uint64_t size, const char *tag, void *arg)
 {
+    const struct doubt_filter f = {.hash = hash, .includes_listed = true};
     struct doubts *all = arg;
     struct hold *h;
 
+    /* Without memory, the node resigns instead of ending the doubt. */
+    if (change == STORE_REMOVED &&
+        doubts_next(all->survey->catalogue, &f, &(size_t){0}) != NULL)
+        (void)!map_set(&all->deleted, hash, all);
     for (size_t it = 0;
          change == STORE_REMOVED && (h = hold_next(&all->table, &it)) != NULL;)
         if (h->state == HOLD_KEPT && hash_equal(&h->hash, hash)) {
@@ -259,10 +264,13 @@ static void update_entry(struct doubts *all, struct doubtful_copy *copy,
 {
     struct survey *s = all->survey;
     bool is_held = node_id_equal(&d.holder, &s->self_id);
-    /* A version that was added again has replicas, and another member may replace a damaged copy. */
-    bool resigns =
-        is_held &&
-        (is_listed || (copy->is_incomplete && copy->presence.size > 0));
+    /* Only a deletion ends the doubt. Another member may replace a copy that is damaged, or that a
+     * restored node has never had. */
+    bool needs_copy =
+        copy->is_incomplete &&
+        (copy->presence.size > 0 || map_get(&all->deleted, &d.hash) == NULL);
+    /* A version that was added again has replicas. */
+    bool resigns = is_held && (is_listed || needs_copy);
     bool is_lost = is_held ? copy->is_incomplete
                            : copy->lacks_space && doubt_has_holder(s, &d);
     bool claims = copy->hold.state == HOLD_KEPT &&
@@ -320,6 +328,8 @@ static void run_pass(enum err e, void *arg)
     store_pause_eviction(all->table.store, false);
     if (e != ERR_OK || !all->table.is_open)
         return;
+    if (c->doubts.len == 0)
+        map_clear(&all->deleted);
     if (c->doubts.len > 0 && !catalogue_is_consumer(c)) {
         survey_nodes(all->survey);
         for (size_t it = 0; (r = next_record(c, &any, &it)) != NULL;)
@@ -367,6 +377,7 @@ enum err doubts_open(struct doubts *all)
     all->table.prepare = prepare_fetch;
     all->table.changed = note_result;
     all->table.owner = all;
+    map_init(&all->deleted, HASH_SIZE, SIZE_MAX);
     if (timer_new(all->table.loop, start_pass, all, &all->timer) != ERR_OK ||
         hold_table_open(&all->table) != ERR_OK)
         return ERR_NOMEM;
@@ -386,4 +397,5 @@ void doubts_close(struct doubts *all)
     hold_table_close(&all->table, false);
     while (all->calls > 0)
         loop_run_once(all->table.loop, 100);
+    map_clear(&all->deleted);
 }

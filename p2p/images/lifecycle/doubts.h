@@ -4,11 +4,12 @@
  *
  * The entry does not keep the version. After the version is removed, its disk stays readable, and one
  * full member, the holder, keeps the blob as a spared file (store/eviction.h). The doubt ends when
- * the holder loses the blob, or when a client releases it.
+ * the holder deletes the blob, or when a client releases it.
  *
  * Thread: the loop. A pointer to a doubt is valid until the next loop iteration. */
 #pragma once
 
+#include "base/map.h"
 #include "images/overlays.h"
 #include "images/survey.h"
 #include "transfers/hold.h"
@@ -62,6 +63,8 @@ struct doubts {
     struct survey *survey;
     /* ---- */
     struct store_watcher watcher;
+    struct map
+        deleted; /* a set of the doubtful bases that this process has deleted */
     struct timer *timer;
     bool is_due;  /* a change has started the timer */
     size_t calls; /* to the catalogue */

@@ -171,6 +171,30 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     assert.ok(!await hasFinding(other));
   });
 
+  test('a restored holder that lacks the base hands it over, and a deletion on the holder still ends the doubt', async (t) => {
+    const nodes = await Promise.all([...'ab'].map((name) => start(t, name)));
+    const [a, b] = nodes;
+    await formCluster(nodes);
+    const backups = new Map(nodes.map((node) => [node, join(tempDir(t), 'backup')]));
+    for (const [node, backup] of backups) await node.succeed(['backup', backup]);
+    const [base] = await addVersions(a, 2);
+    await a.succeed(['images', 'copies', 'base:1', 'all']);
+    await until('b has a replica', () => isStored(b, base));
+    rmSync(await register(t, b, base));
+    await untilNoOverlay(b);
+    await untilDeleted(b, 1);
+    await until('both name one holder', async () => await hasFinding(a) !== await hasFinding(b));
+    const [holder, other, name] = await hasFinding(a) ? [a, b, 'b'] : [b, a, 'a'];
+
+    await holder.stop();
+    await succeed(['restore', backups.get(holder), '--data-dir', holder.dir]);
+    await holder.restart({ samePort: true });
+    await untilHolders(other, `1 on ${name}`);
+    assert.ok(await survivesPrune(other, base));
+    await other.succeed(['rm', base.hash]);
+    await untilHolders(other, '');
+  });
+
   test('a consumer reports its doubt after a restart, and reads and registers the base later', async (t) => {
     const [a, host] = await Promise.all([start(t, 'a'), start(t, 'host')]);
     await formCluster([a]);
