@@ -31,6 +31,7 @@
 #include "cli/util/firewall.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
+#include "store/lock.h"
 
 enum { CHECK_COLUMN = 6, TEXT_COLUMN = 17, STALL_S = 15 };
 
@@ -690,6 +691,21 @@ static void say_locked(struct doctor *d, int fd)
                *pid != '\0' ? pid : "(unknown)");
 }
 
+static void say_unlocked(struct doctor *d)
+{
+    char marker[sizeof d->data_dir + sizeof "/" RESTORE_PENDING];
+
+    snprintf(marker, sizeof marker, "%s/" RESTORE_PENDING, d->data_dir);
+    if (access(marker, F_OK) == 0)
+        doctor_say(
+            d, DOCTOR_FAIL, "data_dir",
+            "The node refuses to start until you run `firn restore` again.",
+            "a restore into %s has not finished", d->data_dir);
+    else
+        doctor_say(d, DOCTOR_OK, "data_dir", NULL, "%s is not in use",
+                   d->data_dir);
+}
+
 /* Held for an instant, and shared, so that two doctors do not meet; a node that
  * starts in this very instant would have to be started again. */
 static void doctor_lock(struct doctor *d)
@@ -706,8 +722,7 @@ static void doctor_lock(struct doctor *d)
         return;
     }
     if (flock(fd, LOCK_SH | LOCK_NB) == 0)
-        doctor_say(d, DOCTOR_OK, "data_dir", NULL, "%s is not in use",
-                   d->data_dir);
+        say_unlocked(d);
     else if (errno == EWOULDBLOCK)
         say_locked(d, fd);
     else

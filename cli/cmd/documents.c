@@ -1305,6 +1305,10 @@ static enum err cmd_docs_rm(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     /* An empty shell variable must not delete the entire document. */
+    if (opts_args(o) == 1 && opts_has(o, "prefix")) {
+        err_set(em, "docs rm %s: KEY is missing", doc);
+        return ERR_INVALID;
+    }
     if (opts_args(o) == 1) {
         err_set(
             em,

@@ -319,10 +319,13 @@ enum err image_register_existing(struct cli *c, const struct image_ref *base,
                                is_temporary, &overlay, em);
     if (e != ERR_OK && has_hash && strcmp(c->problem, "image_not_found") == 0) {
         e = refuse_base(base, file, em);
-        err_append(em,
-                   "\nIf it is that version, the node may refuse its "
-                   "signature; see `firn images show %s:%s`.",
-                   base->name, base->version);
+        err_append(
+            em,
+            "\nIf it is that version, the node may refuse its "
+            "signature; see `firn images show %s:%s`.\nIf the version was "
+            "deleted, first add it again on a full member:\n"
+            "  firn images add %s:%s %s",
+            base->name, base->version, base->name, base->version, hash);
     }
     if (e != ERR_OK)
         return e;

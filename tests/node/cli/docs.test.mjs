@@ -125,6 +125,7 @@ test('an empty variable does not cost a document', async (t) => {
   const docs = [notes().put('k', 'v')];
   const fake = await fakeNode(t, { other: docsRoutes(docs) });
   await fake.fails(['docs', 'rm', 'notes'], code.usage, /KEY is missing/);
+  await fake.fails(['docs', 'rm', '--prefix', 'notes'], code.usage, /KEY is missing\n$/);
   assert.equal((await fake.cli(['docs', 'rm', 'notes', 'k', '--forget'])).code, code.usage);
   assert.equal(docs.length, 1);
   await fake.succeed(['docs', 'rm', '--forget', 'notes']);
