@@ -159,7 +159,9 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
         ask_revision(c, node, &b);
     if (e == ERR_OK) {
         e = backup_make(&b, em);
-        if (e == ERR_ACCESS && geteuid() == 0)
+        if (e == ERR_NOT_FOUND && *b.to == '\0')
+            err_set(em, "backup: DIR is empty");
+        else if (e == ERR_ACCESS && geteuid() == 0)
             add_hint(em, "On NFS with root_squash, root has only the rights of "
                          "the export's anonymous user, usually nobody.");
         else if (e == ERR_ACCESS)

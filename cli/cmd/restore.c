@@ -151,6 +151,17 @@ static void print_start(const struct restore *r, const struct restore_dir *d)
             "with `chown -R`.\n");
 }
 
+static void print_return(const struct restore *r, const struct restore_dir *d)
+{
+    printf("       %sfirn restore ", geteuid() == 0 ? "sudo " : "");
+    term_put(stdout, shell_word(r->former[0]).text);
+    if (!d->is_service) {
+        printf(" --data-dir ");
+        term_put(stdout, shell_word(r->to).text);
+    }
+    putchar('\n');
+}
+
 static void print_next_steps(const struct restore *r,
                              const struct restore_dir *d)
 {
@@ -177,6 +188,11 @@ static void print_next_steps(const struct restore *r,
                step);
     for (size_t i = 0; i < r->former_len; i++)
         print_command(geteuid() == 0 ? "sudo rm -r " : "rm -r ", r->former[i]);
+    if (r->former_len > 0) {
+        printf(
+            "     To return to that data instead, stop the node, and run:\n");
+        print_return(r, d);
+    }
     if (r->earlier > 0)
         printf("     The data directory also has the former data of %" PRIu64
                " earlier restore%s,\n"
@@ -249,8 +265,13 @@ static enum err cmd_restore(struct cli *c, const struct opts *o,
                         .on_progress = show_progress,
                         .arg = &display,
                         .check_dump = dump_check};
-    enum err e = check_node(c, given, em);
+    enum err e;
 
+    if (*r.from == '\0') {
+        err_set(em, "restore: BACKUP is empty");
+        return ERR_INVALID;
+    }
+    e = check_node(c, given, em);
     if (e == ERR_OK)
         e = restore_dir_find(given, &dir, em);
     if (e == ERR_OK)

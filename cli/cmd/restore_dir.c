@@ -91,7 +91,7 @@ enum err restore_dir_find(const char *given, struct restore_dir *out,
     bool has_service = is_service_installed();
     enum err e = ERR_OK;
 
-    *out = (struct restore_dir){.is_default = given == NULL};
+    *out = (struct restore_dir){0};
     if (given == NULL) {
         e = find_configured(out->path, em);
     } else if (*given == '\0' || strlen(given) >= sizeof out->path) {

@@ -11,7 +11,6 @@
 struct restore_dir {
     char path[PATH_MAX];
     bool is_service; /* the directory is that of the system's firnd.service */
-    bool is_default; /* firnd uses the directory without --data_dir */
 };
 
 /* `given` is the value of --data-dir, or NULL. Without it, the result is the directory that firnd

@@ -326,12 +326,23 @@ static bool has_unsaved_keys(const struct backup_work *w)
            (is_open || faccessat(w->from, "raft/unsaved", F_OK, 0) == 0);
 }
 
-/* A node that has lost firn.db starts with an empty one. This check precedes every change. */
+/* A node that has lost firn.db starts with an empty one, and a node can be restored from an older
+ * backup. This check precedes every change. */
 static enum err check_same_db(struct backup_work *w)
 {
     sqlite3 *from = NULL;
+    struct stat earlier;
     enum err e = open_db(w, w->b->from, "firn.db", SQLITE_OPEN_READONLY, &from);
 
+    if (e == ERR_OK && fstatat(w->to, "firn.db", &earlier, 0) == 0 &&
+        backup_db_is_rolled_back(from, w->earlier_db, earlier.st_mtim.tv_sec)) {
+        err_set(w->em,
+                "the node was restored to an older state than the backup in %s "
+                "has; restore that backup, or move it away if you have chosen "
+                "the older state",
+                w->b->to);
+        e = ERR_INVALID;
+    }
     if (e == ERR_OK && backup_db_is_recreated(from, w->earlier_db)) {
         err_set(w->em,
                 "the node has lost the firn.db that %s has, with its tags, "
@@ -590,8 +601,9 @@ static enum err copy_keys(struct backup_work *w)
 }
 
 /* `prefix` is the path of a folder of the backup, with its slash. */
-static enum err find_deleted_in(struct backup_work *w, const char *folder,
-                                const char *prefix)
+static enum err list_folder(struct backup_work *w, const char *folder,
+                            const char *prefix, bool wants_absent,
+                            struct buf *out)
 {
     DIR *d = files_list(w->to, folder);
     const struct dirent *ent;
@@ -603,8 +615,9 @@ static enum err find_deleted_in(struct backup_work *w, const char *folder,
         char path[NAME_SIZE + NAME_MAX + 1];
 
         snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
-        if (data_file_kind(path) == DATA_COPIED && is_absent(w, path))
-            e = buf_add(&w->deleted, path, strlen(path) + 1);
+        if (data_file_kind(path) == DATA_COPIED &&
+            is_absent(w, path) == wants_absent)
+            e = buf_add(out, path, strlen(path) + 1);
     }
     if (listed != ERR_OK)
         e = failed(w, "list", w->b->to);
@@ -612,17 +625,39 @@ static enum err find_deleted_in(struct backup_work *w, const char *folder,
     return e;
 }
 
-/* List the small files of an earlier backup that the node no longer has. This precedes the copy of
- * the database, because that copy may need the key of a document that is deleted later. */
-static enum err find_deleted(struct backup_work *w)
+/* List the small files of the backup that the node lacks, or those that it has, each with its NUL. */
+static enum err list_small_files(struct backup_work *w, bool wants_absent,
+                                 struct buf *out)
 {
-    enum err e = find_deleted_in(w, ".", "");
+    enum err e = list_folder(w, ".", "", wants_absent, out);
     char prefix[NAME_SIZE];
 
     for (size_t i = 0; e == ERR_OK && i < DATA_FOLDERS; i++) {
         snprintf(prefix, sizeof prefix, "%s/", data_folders[i]);
-        e = find_deleted_in(w, data_folders[i], prefix);
+        e = list_folder(w, data_folders[i], prefix, wants_absent, out);
     }
+    return e;
+}
+
+/* List the small files of an earlier backup that the node no longer has. This precedes the copy of
+ * the database, because that copy may need the key of a document that is deleted later. */
+static enum err find_deleted(struct backup_work *w)
+{
+    return list_small_files(w, true, &w->deleted);
+}
+
+/* Without this list, a restore could not notice that the backup has lost a file, such as the member
+ * list. The list has no hashes, because an interrupted backup replaces files before the database. */
+static enum err note_small_files(struct backup_work *w)
+{
+    struct buf paths;
+    enum err e;
+
+    buf_init(&paths, SIZE_MAX / 2);
+    e = list_small_files(w, false, &paths);
+    if (e == ERR_OK && backup_db_note_files(w->db, &paths) != SQLITE_OK)
+        e = db_failed(w, w->db, "write firn.db");
+    buf_clear(&paths);
     return e;
 }
 
@@ -1114,6 +1149,8 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     if (e == ERR_OK)
         e = verify_db(&w);
     sqlite3_close(w.earlier_db);
+    if (e == ERR_OK && !b->is_db_damaged)
+        e = note_small_files(&w);
     if (e == ERR_OK)
         e = summarize(&w);
     if (e == ERR_OK)

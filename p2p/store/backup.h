@@ -49,7 +49,7 @@ struct backup {
 };
 
 /* ERR_INVALID    `from` is no data directory, or `to` may not be written to
- *                because of what is in it, such as a database that the node has lost
+ *                because of what is in it, such as a later state than the node has
  * ERR_CORRUPT    firn.db is damaged, and the earlier backup has an intact one
  * ERR_BUSY       another backup is being written there, or a restore is reading it
  * ERR_CONFLICT   a restore into `from` is unfinished

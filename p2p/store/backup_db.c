@@ -1,7 +1,9 @@
 #include "store/backup_db.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "crypto/tree.h"
@@ -20,26 +22,96 @@ enum err backup_db_error(sqlite3 *db, const char *what, struct errmsg *em)
                                                          : ERR_IO;
 }
 
-/* Each database draws this number when it is created. */
-static bool read_creation_tag(sqlite3 *db, int64_t *out)
+/* ---- the history of a database ----------------------------------------------*/
+
+/* `*out` is 0 without such a row. */
+static bool read_meta(sqlite3 *db, const char *name, int64_t *out)
 {
     sqlite3_stmt *st = NULL;
-    bool is_read = sqlite3_prepare_v2(
-                       db, "SELECT value FROM meta WHERE name = 'transfer_tag'",
-                       -1, &st, NULL) == SQLITE_OK &&
-                   sqlite3_step(st) == SQLITE_ROW;
+    bool is_read =
+        sqlite3_prepare_v2(db, "SELECT value FROM meta WHERE name = ?1", -1,
+                           &st, NULL) == SQLITE_OK &&
+        sqlite3_bind_text(st, 1, name, -1, SQLITE_STATIC) == SQLITE_OK &&
+        sqlite3_step(st) == SQLITE_ROW;
 
     *out = is_read ? sqlite3_column_int64(st, 0) : 0;
     sqlite3_finalize(st);
     return is_read;
 }
 
+/* Each database draws its transfer_tag when it is created. */
 bool backup_db_is_recreated(sqlite3 *db, sqlite3 *earlier)
 {
     int64_t ours, theirs;
 
-    return earlier != NULL && read_creation_tag(db, &ours) &&
-           read_creation_tag(earlier, &theirs) && ours != theirs;
+    return earlier != NULL && read_meta(db, "transfer_tag", &ours) &&
+           read_meta(earlier, "transfer_tag", &theirs) && ours != theirs;
+}
+
+#define NOTED_FILES "meta WHERE name > 'backup:' AND name < 'backup;'"
+
+int backup_db_note_restore(sqlite3 *db, int64_t state_s)
+{
+    char sql[256];
+
+    snprintf(sql, sizeof sql,
+             "DELETE FROM " NOTED_FILES ";"
+             "REPLACE INTO meta VALUES ('restore_tag', random() | 1), "
+             "('restored_state_s', %" PRId64 ")",
+             state_s);
+    return sqlite3_exec(db, sql, NULL, NULL, NULL);
+}
+
+/* Every backup after a restore has that restore's tag. */
+bool backup_db_is_rolled_back(sqlite3 *db, sqlite3 *earlier, int64_t earlier_s)
+{
+    int64_t ours, theirs, state_s;
+
+    if (earlier == NULL || !read_meta(db, "restore_tag", &ours) ||
+        !read_meta(db, "restored_state_s", &state_s))
+        return false;
+    (void)read_meta(earlier, "restore_tag", &theirs);
+    return ours != theirs && earlier_s > state_s;
+}
+
+/* ---- the small files of a backup --------------------------------------------*/
+
+int backup_db_note_files(sqlite3 *db, const struct buf *paths)
+{
+    sqlite3_stmt *st = NULL;
+    int rc =
+        sqlite3_exec(db, "BEGIN; DELETE FROM " NOTED_FILES, NULL, NULL, NULL);
+
+    if (rc == SQLITE_OK)
+        rc = sqlite3_prepare_v2(
+            db, "INSERT INTO meta VALUES ('backup:' || ?1, 1)", -1, &st, NULL);
+    for (size_t at = 0; rc == SQLITE_OK && at < paths->len;) {
+        const char *path = (const char *)paths->ptr + at;
+
+        at += strlen(path) + 1;
+        sqlite3_bind_text(st, 1, path, -1, SQLITE_STATIC);
+        sqlite3_step(st);
+        rc = sqlite3_reset(st);
+    }
+    sqlite3_finalize(st);
+    return rc == SQLITE_OK ? sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) : rc;
+}
+
+int backup_db_list_missing(sqlite3 *db, int dir, struct backup_omissions *out)
+{
+    sqlite3_stmt *st;
+    int rc = sqlite3_prepare_v2(db, "SELECT substr(name, 8) FROM " NOTED_FILES,
+                                -1, &st, NULL);
+
+    if (rc != SQLITE_OK)
+        return rc;
+    while (sqlite3_step(st) == SQLITE_ROW) {
+        const char *path = (const char *)sqlite3_column_text(st, 0);
+
+        if (path != NULL && faccessat(dir, path, F_OK, 0) != 0)
+            backup_note_omission(out, path);
+    }
+    return sqlite3_finalize(st);
 }
 
 /* ---- blobs that are stored in the database --------------------------------*/

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "crypto/hash.h"
 #include "store/backup.h"
@@ -23,6 +24,16 @@ ERR_RESULT enum err backup_db_error(sqlite3 *db, const char *what,
 
 /* Was `db` created from nothing after `earlier` was copied? A restored database was not. */
 bool backup_db_is_recreated(sqlite3 *db, sqlite3 *earlier);
+
+/* Record that `db` is being restored, and has the state of this Unix time in seconds. */
+int backup_db_note_restore(sqlite3 *db, int64_t state_s);
+/* Has `db` been restored since `earlier` was written at `earlier_s`, and to an older state? */
+bool backup_db_is_rolled_back(sqlite3 *db, sqlite3 *earlier, int64_t earlier_s);
+
+/* Record the small files that belong to this backup. `paths` has each path with its NUL. */
+int backup_db_note_files(sqlite3 *db, const struct buf *paths);
+/* Add the recorded files that the open directory `dir` lacks to `out`. Versions before 0.9.0 record none. */
+int backup_db_list_missing(sqlite3 *db, int dir, struct backup_omissions *out);
 
 /* Hash the blobs that are stored in `db`. A damaged or incomplete one gets its bytes from `earlier`,
  * and is counted in `*kept`. If `earlier` lacks it too, it is recorded as damaged. */

@@ -203,6 +203,11 @@ static enum err check_db(struct restore_work *w)
     rc = db_find_fault(w->db, fault);
     if (rc == SQLITE_CORRUPT)
         backup_note_omission(&w->r->damaged, "firn.db");
+    /* The list is outdated once a node has run on the source. */
+    if (rc == SQLITE_OK && w->from_lock < 0)
+        rc = backup_db_list_missing(w->db, w->copy, &w->r->damaged);
+    if (rc == SQLITE_OK)
+        rc = backup_db_note_restore(w->db, (int64_t)(w->r->backup_ms / 1000));
     return rc == SQLITE_OK || rc == SQLITE_CORRUPT ? ERR_OK : db_failed(w);
 }
 

@@ -118,7 +118,7 @@ static enum err lock_source(struct restore_work *w)
 
 static enum err open_source(struct restore_work *w)
 {
-    struct stat db;
+    struct stat db, log;
 
     w->from = open(w->r->from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (w->from < 0 && errno == ENOENT)
@@ -141,6 +141,9 @@ static enum err open_source(struct restore_work *w)
         return refuse_source(w, "it lacks the directory blobs");
     if (fstatat(w->from, "firn.db", &db, 0) != 0)
         return restore_failed(w->em, "read", w->r->from);
+    if (fstatat(w->from, "firn.db-wal", &log, 0) == 0 && log.st_size > 0 &&
+        log.st_mtim.tv_sec > db.st_mtim.tv_sec)
+        db = log;
     w->r->backup_ms =
         db.st_mtim.tv_sec > 0 ? (uint64_t)db.st_mtim.tv_sec * 1000 : 0;
     return lock_source(w);

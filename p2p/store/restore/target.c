@@ -102,7 +102,7 @@ static void find_volumes(struct restore_target *t)
                           is_mount_point(t, restore_volumes[i]);
 }
 
-/* A mistyped path must not move the files of another program. */
+/* A wrong path must not move a backup, or the files of another program. */
 static enum err check_contents(const struct restore_target *t, const char *path,
                                struct errmsg *em)
 {
@@ -111,6 +111,15 @@ static enum err check_contents(const struct restore_target *t, const char *path,
     size_t at = 0;
     enum err e;
 
+    /* A node leaves these two files. */
+    if (has_entry(t->root, "firn.db") && !has_entry(t->root, "lock") &&
+        !has_entry(t->root, "reserve")) {
+        err_set(em,
+                "%s is a backup, because no node has used it; give the node's "
+                "directory, or a new or empty one, with --data-dir",
+                path);
+        return ERR_INVALID;
+    }
     if (has_entry(t->root, "firn.db") || has_entry(t->root, RESTORE_PENDING) ||
         (has_entry(t->root, "key") && has_entry(t->root, "blobs")))
         return ERR_OK;

@@ -39,7 +39,7 @@ struct restore_target {
 };
 
 /* Create the directory if it is missing, and lock it. Call restore_target_close() even after an error.
- *   ERR_INVALID  the directory has other files than those of a node
+ *   ERR_INVALID  the directory is a backup, or has other files than those of a node
  *   ERR_BUSY     another process holds the lock */
 ERR_RESULT enum err restore_target_open(struct restore_target *t,
                                         const char *path, struct errmsg *em);

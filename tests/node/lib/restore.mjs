@@ -22,6 +22,12 @@ export function filesOf(dir, isOmitted = isOwn, prefix = '') {
   }));
 }
 
+/** filesOf() for a restored directory, or its backup. The restore records itself in the database. */
+export function restoredFilesOf(dir) {
+  const files = filesOf(dir);
+  return { ...files, 'firn.db': 'firn.db' in files };
+}
+
 /** Every entry below `dir`, with its type, owner, mode and link target, and the content of the files. */
 export const snapshotOf = (dir) => ({
   entries: execFileSync('find', [`${dir}/`, '-printf', '%P %y %U %m %l\n']).toString().split('\n').sort(),

@@ -5,7 +5,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, lchownSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync,
-  truncateSync, writeFileSync } from 'node:fs';
+  truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -15,7 +15,7 @@ import { writeFiles } from '../lib/content.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { releasedPrograms, unpackReleased } from '../lib/released.mjs';
-import { copyDir, filesOf, formerDirsOf, makeBackedUpNode, snapshotOf } from '../lib/restore.mjs';
+import { copyDir, filesOf, formerDirsOf, makeBackedUpNode, restoredFilesOf, snapshotOf } from '../lib/restore.mjs';
 import { fileScope, guard, scoped, tempDir } from '../lib/scope.mjs';
 import { freePort } from '../lib/server.mjs';
 import { fileOf, flipBit, sql } from '../lib/stored.mjs';
@@ -59,7 +59,8 @@ test('a restore returns the node to its backup, and a restore of the former data
   const [former] = formerDirsOf(dir);
   assert.match(err, /^Copying .* of blobs\.\nVerifying .* of blobs\.\n$/);
   assert.ok(out.startsWith(`Restored node ${made.node.id.slice(0, 10)} in ${dir}: `), out);
-  for (const step of [`firnd --data_dir=${dir}`, 'firn cluster recover', 'firn doctor', `rm -r ${former}`])
+  for (const step of [`firnd --data_dir=${dir}`, 'firn cluster recover', 'firn doctor', `rm -r ${former}`,
+    `firn restore ${former} --data-dir ${dir}`])
     assert.ok(out.includes(step), `${step}\n${out}`);
   assert.deepEqual(filesOf(former), formerFiles);
   assert.deepEqual(snapshotOf(backup), snapshot);
@@ -83,6 +84,25 @@ test('a restore returns the node to its backup, and a restore of the former data
   await untilVoters([node], 1);
   assert.deepEqual(await node.getBytes(made.later.hash), made.later.bytes);
   assert.equal(await node.output(['kv', 'get', 'motd']), 'later');
+});
+
+test('after the restore of an older backup, the backup job does not overwrite a newer one', async (t) => {
+  const { top, dir, backup, args } = copyHost(t);
+  const newer = join(top, 'newer');
+  const backUp = (to) => ['backup', to, '--data-dir', dir];
+  const yesterday = new Date(Date.now() - 86_400_000);
+  utimesSync(join(backup, 'firn.db'), yesterday, yesterday);
+  await succeed(backUp(newer));
+  await succeed(args);
+  const files = filesOf(newer);
+  await fails(backUp(newer), code.usage, /restored to an older state than the backup in .*newer has/);
+  assert.deepEqual(filesOf(newer), files);
+  for (const to of [backup, backup, join(top, 'new'), join(top, 'new')]) await succeed(backUp(to));
+
+  await succeed(['restore', newer, '--data-dir', dir]);
+  await succeed(backUp(newer));
+  const node = await startNode(t, { dir });
+  assert.deepEqual(await node.getBytes(made.later.hash), made.later.bytes);
 });
 
 test('a new host gets its directory, and the result is printed for programs too', async (t) => {
@@ -117,7 +137,7 @@ test('the default directory is that of the settings', { skip: HAS_SERVICE && 'fi
   const restoreWith = (env) => succeed(['restore', made.backup, '-q'], { url, env: { HOME: home, ...env } });
   assert.equal((await restoreWith({ FIRN_DATA_DIR: '' })).out, `${home}/configured\n`);
   assert.equal((await restoreWith({ FIRN_DATA_DIR: `${home}/variable` })).out, `${home}/variable\n`);
-  assert.deepEqual(filesOf(`${home}/variable`), filesOf(made.backup));
+  assert.deepEqual(restoredFilesOf(`${home}/variable`), restoredFilesOf(made.backup));
 
   const env = { HOME: home, FIRN_DATA_DIR: '' };
   writeFiles(home, { '.config/firn/firn.yaml': 'data_dir: [' });
@@ -167,6 +187,8 @@ test('a directory that is no backup, or no data directory, changes nothing', asy
     [at('without blobs'), dir, /the directory blobs/],
     [at('linked'), dir, /its link blobs leads to the node's own files/],
     [join(dir, 'inner'), dir, /move the backup out of it/],
+    [dir, backup, /backup is a backup, because no node has used it/],
+    ['', dir, /BACKUP is empty/],
     [dir, dir, /is the backup, or is inside it/],
     [backup, join(backup, 'new/data'), /is the backup, or is inside it/],
     [backup, at('photos'), /photos is not a data directory: it contains other files \(a\.jpg\)/],
@@ -187,6 +209,8 @@ const DAMAGE = {
   'a flipped bit in a small file': [(dir) => flipIn(join(dir, 'firn.db'), SMALL), 'small'],
   'a flipped bit in the consistent keys': [(dir) => flipIn(join(dir, 'raft/state'), 'motd'), 'raft/state'],
   'a truncated member list': [(dir) => truncateSync(join(dir, 'cluster'), 100), 'cluster'],
+  'a missing member list': [(dir) => rmSync(join(dir, 'cluster')), 'cluster'],
+  'missing keys of documents': [(dir) => rmSync(join(dir, 'keys'), { recursive: true }), 'keys/author, keys/doc-'],
   'zeros in the key of an author': [(dir) => zero(join(dir, 'keys/author')), 'keys/author'],
 };
 
@@ -299,7 +323,7 @@ test('the backups of 0.5.0 and 0.6.0 are restored', async (t) => {
     const top = unpackReleased(tempDir(t), version, 'cluster');
     const backup = join(top, 'backup', readdirSync(join(top, 'backup'))[0]);
     await succeed(['restore', backup, '--data-dir', join(top, 'restored')]);
-    assert.deepEqual(filesOf(join(top, 'restored')), filesOf(backup));
+    assert.deepEqual(restoredFilesOf(join(top, 'restored')), restoredFilesOf(backup));
   }
 });
 

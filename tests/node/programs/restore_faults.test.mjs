@@ -10,8 +10,9 @@ import { before, test } from 'node:test';
 import { code, fails, firn, succeed } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { startInVain } from '../lib/firnd.mjs';
-import { copyDir, filesOf, formerDirsOf, makeBackedUpNode, snapshotOf } from '../lib/restore.mjs';
+import { copyDir, filesOf, formerDirsOf, makeBackedUpNode, restoredFilesOf, snapshotOf } from '../lib/restore.mjs';
 import { fileScope, scoped, tempDir } from '../lib/scope.mjs';
+import { freePort } from '../lib/server.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 
 const scope = fileScope();
@@ -22,7 +23,7 @@ before(async () => {
   // These would only repeat steps; a node creates them again.
   execFileSync('find', [made.dir, made.backup, '-type', 'd', '-empty', '-delete']);
   rmSync(join(made.dir, 'reserve'));
-  [formerFiles, backupFiles] = [made.dir, made.backup].map((dir) => filesOf(dir));
+  [formerFiles, backupFiles] = [filesOf(made.dir), restoredFilesOf(made.backup)];
   backupSnapshot = snapshotOf(made.backup);
 });
 
@@ -45,7 +46,7 @@ async function judge(dir) {
   const files = filesOf(dir);
   if (!isMarked(dir)) {
     const isFormer = files['firn.db'] === formerFiles['firn.db'];
-    assert.deepEqual(files, isFormer ? formerFiles : backupFiles);
+    assert.deepEqual(isFormer ? files : restoredFilesOf(dir), isFormer ? formerFiles : backupFiles);
     return isFormer ? 'former' : 'restored';
   }
   const { code: exit, text } = await startInVain(dir);
@@ -57,7 +58,7 @@ async function judge(dir) {
 
 function assertRestored(dir) {
   assert.ok(!isMarked(dir));
-  assert.deepEqual(filesOf(dir), backupFiles);
+  assert.deepEqual(restoredFilesOf(dir), backupFiles);
   assert.deepEqual(filesOf(formerDirsOf(dir)[0]), formerFiles);
 }
 
@@ -138,7 +139,7 @@ for (const [layout, layOut] of Object.entries(LAYOUTS)) {
   });
 }
 
-test('an unfinished restore stops a backup and a new identity, and waits for a missing volume', async (t) => {
+test('an unfinished restore stops a backup and a new identity, is reported by doctor, and waits for a missing volume', async (t) => {
   const top = makeTemplate(t, LAYOUTS['blobs behind a link']);
   const dir = join(top, 'data');
   for (let step = 1; !existsSync(join(dir, 'restore-ready')); step++) {
@@ -150,6 +151,8 @@ test('an unfinished restore stops a backup and a new identity, and waits for a m
   await fails(['backup', join(top, 'backup'), '--data-dir', dir], code.failed, /`firn restore` has not finished/);
   assert.throws(() => execFileSync(process.env.FIRND, ['--new-identity', `--data_dir=${dir}`], { stdio: 'pipe' }),
     /`firn restore` has not finished/);
+  const doctor = await firn(['doctor', '--data-dir', dir], { url: `http://127.0.0.1:${await freePort()}` });
+  assert.match(doctor.out, /^fail +data_dir +a restore into .* has not finished\n.*`firn restore` again/m);
 
   renameSync(join(top, 'volume'), join(top, 'unmounted'));
   await fails(restoreArgs(dir), code.failed, /mount/);

@@ -98,6 +98,11 @@ export class Machines {
 
   /** Start a node whose disk is destroyed with a copy of the data directory `dir`. */
   async startFrom(node, dir) {
+    // `firn backup` would refuse to overwrite a backup that is newer than a snapshot.
+    if (dir !== this.#backups.get(node)?.dir) {
+      this.#backups.delete(node);
+      rmSync(this.cluster.resolve('backups', node.name), { recursive: true, force: true });
+    }
     // A snapshot, or a backup, has the damage that the node had not noticed.
     await succeed(['restore', dir, '--data-dir', node.dir, '--force']);
     await node.disk?.flush();
