@@ -113,7 +113,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     await untilReported(a, host, 2);
     await Promise.all([a.stop(), host.stop()]);
 
-    // The lease in the backup has expired, so the host would delete its entry.
+    // The host's entry for `readBefore` has expired, and precedes its report of the overlay.
     skipDays(2);
     await succeed(['restore', backup, '--data-dir', host.dir]);
     await host.restart({ samePort: true });
