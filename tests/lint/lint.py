@@ -87,8 +87,8 @@ ARROWS: dict[str, set[str]] = {
     "lib": NODE,
     "cli/util": CLI,
     "cli/client": {*CLI, "cli/util"},
-    "cli/cmd": {*CLI, "documents", "images", "raft", "server/config", "cli/util",
-                "cli/client"},
+    "cli/cmd": {*CLI, "documents", "images", "raft", "server/config",
+                "cli/util", "cli/client"},
     "cli": {*CLI, "cli/util", "cli/client", "cli/cmd"},
 }
 # The codec of the node protocol is a module without a folder of its own.

@@ -258,7 +258,10 @@ test('after --force, the node repairs a damaged blob from a peer, and a later re
 
 test('an unreadable blob counts as damaged', (t) => scoped(async (own) => {
   const disk = await FailingDisk.create(own);
-  if (!disk) return t.skip('needs root, FUSE and loop devices');
+  if (!disk) {
+    t.skip('needs root, FUSE and loop devices');
+    return;
+  }
   const [backup, dir] = [join(disk.dir, 'backup'), join(tempDir(own), 'data')];
   copyDir(made.backup, backup);
   await disk.flush();

@@ -164,7 +164,10 @@ test('an unfinished restore stops a backup and a new identity, is reported by do
 
 test('a full disk changes nothing, and the data directory can be a mount point', (t) => scoped(async (own) => {
   const disk = SmallDisk.create(own, 48 << 20);
-  if (!disk) return t.skip('no file system can be mounted here; root may');
+  if (!disk) {
+    t.skip('no file system can be mounted here; root may');
+    return;
+  }
   const { backup, filled, later, dir } = await makeBackedUpNode(own, (node) => node.addBytes(randomBytes(6 << 20)));
   const args = ['restore', backup, '--data-dir', disk.dir];
   copyDir(`${dir}/.`, disk.dir);
