@@ -20,7 +20,8 @@ set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/removal blobs/s
   images/contract
   images/drain images/holds images/host_reports images/nbd images/neighbours
   images/releases images/rollout import/imports
-  network/iroh_relay network/relay_hostile network/threads programs/process services/calls status/logs
+  network/iroh_relay network/relay_hostile network/threads programs/process programs/restore
+  services/calls status/logs
   uploads/protocol)
 # scripts/test runs these and the quick ones by default, and the others with --rest.
 set(default ${quick} blobs/interop browser/tour)
