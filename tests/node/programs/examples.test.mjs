@@ -17,6 +17,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { expected, Guest, guestMissing, scatter } from '../lib/guest.mjs';
 import { startWithNbd } from '../lib/nbd.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
+import { untilEqual } from '../lib/wait.mjs';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const example = (name) => join(root, 'examples', name);
@@ -160,9 +161,11 @@ const inventory = (nodes) => Promise.all(nodes.flatMap((node) =>
 
 /** Run `work`, which must leave `nodes` and the temporary folder as they were. */
 async function leavesNothing(work, nodes = members) {
-  const earlier = [await inventory(nodes), readdirSync(home)];
+  const [items, files] = [await inventory(nodes), readdirSync(home)];
   await work();
-  assert.deepEqual([await inventory(nodes), readdirSync(home)], earlier);
+  assert.deepEqual(readdirSync(home), files);
+  // A follower or a consumer applies a deletion after the leader has acknowledged it.
+  await untilEqual(() => inventory(nodes), items);
 }
 
 /** Run an acceptance script. Returns { code, stdout }, also after a failure. */
