@@ -246,6 +246,18 @@ describe('registered overlays', { concurrency: 4 }, () => {
     await node.succeed(register('base:1'));
   });
 
+  test('--register says how to add a deleted base again', { skip: noQemu }, async (t) => {
+    const { nodes: [node], hash } = await startLab(t, 'a');
+    const file = join(folder(t), 'vm.qcow2');
+    const register = ['images', 'overlay', '--register', 'base:1', file];
+    await node.succeed(['images', 'overlay', 'base:1', file]);
+    await node.succeed(['tag', 'kept', hash]);
+    await node.succeed(['images', 'rm', 'base:1', '--force']);
+    await node.fails(register, code.notFound, new RegExp(`\n +firn images add base:1 ${hash}\n`));
+    await node.succeed(['images', 'add', 'base:1', hash]);
+    await node.succeed(register);
+  });
+
   test('a registration survives the loss of its file and a change of cluster', async (t) => {
     const { nodes: [node] } = await startLab(t, 'a');
     const file = join(folder(t), 'vm.qcow2');
