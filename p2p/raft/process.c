@@ -27,7 +27,6 @@
 #include "raft/raft_message.h"
 
 #define SNAPSHOT_MS 5000 /* timeout for installing a snapshot */
-/* Size of a log segment; three are preallocated. */
 /* Messages are dropped while this many bytes are queued for the node. */
 #define UNSENT_MAX (64u << 20)
 #define NON_VOTER_TIMER_MS 1000
@@ -471,6 +470,8 @@ static void on_receive(struct raft_process *proc, struct slice content,
     if (m.type == RAFT_APPEND_ENTRIES)
         deliver_parts(proc, &m);
     deliver_to_raft(proc, &m);
+    if (m.type == RAFT_APPEND_ENTRIES_RESULT)
+        process_note_acknowledgement(proc, &m);
     if (is_heartbeat && is_voter(&proc->raft, from.id) &&
         is_voter(&proc->raft, proc->raft.id))
         grace_note_heartbeat(&proc->grace, proc->raft.current_term,
@@ -1428,6 +1429,7 @@ static int on_apply(struct raft_fsm *fsm, const struct raft_buffer *buf,
 
     *result = NULL;
     process_apply(proc, index, process_bytes(buf->base, buf->len));
+    process_note_commit(proc);
     return 0;
 }
 
@@ -1781,6 +1783,8 @@ static enum err init_process(struct raft_process *proc, int fd)
         e = workers_new(proc->loop, 1, &proc->workers);
     if (e == ERR_OK)
         e = timer_new(proc->loop, on_timer, proc, &proc->timer);
+    if (e == ERR_OK)
+        e = process_init_announcements(proc);
     if (e == ERR_OK)
         e = frames_new(proc->loop, fd, FRAME_MAX, on_frame, on_node_lost, proc,
                        &proc->frames);

@@ -21,7 +21,8 @@ struct loop;
 struct timer;
 
 #define PROCESS_TIMER_MS 100
-#define PROCESS_SEGMENT_BYTES (4u << 20)
+#define PROCESS_SEGMENT_BYTES                                                  \
+    (4u << 20)                     /* of the log; three are preallocated */
 #define PROCESS_LOG_ENTRIES_MIN 64 /* retained for members that lag */
 #define PROCESS_NO_MEMORY "the Raft process is out of memory"
 
@@ -121,6 +122,8 @@ struct raft_process {
 
     struct map pacings;    /* id of a follower -> struct pacing */
     uint64_t urgent_index; /* of the last entry that concerns all servers */
+    struct timer *announcement; /* see process_commits.c */
+    uint64_t committed_ms;      /* when the leader last applied a command */
 
     /* the value of `applied` at the last dump to the file "state"; 0 if that dump has failed */
     uint64_t dumped;
@@ -199,6 +202,16 @@ bool process_accepts_message(struct raft_process *proc,
 void process_delete_log(const struct raft_process *proc);
 /* Save what the former keys have lost, once the new ones are complete. Call this periodically. */
 void process_list_losses(struct raft_process *proc, uint64_t now_ms);
+
+/* ---- announcing commits (process_commits.c) --------------------------------*/
+
+/* ERR_NOMEM */
+ERR_RESULT enum err process_init_announcements(struct raft_process *proc);
+/* Call this when a command has been applied. */
+void process_note_commit(struct raft_process *proc);
+/* Call this when libraft has processed `m`, an AppendEntries result. */
+void process_note_acknowledgement(struct raft_process *proc,
+                                  const struct raft_message *m);
 
 /* ---- new non-voters (process_standbys.c) -----------------------------------*/
 

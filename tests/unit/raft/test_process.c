@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/feature_level.h"
+#include "base/minmax.h"
 #include "raft/process.h"
 #include "raft/raft_message.h"
 #include "raft/snapshot.h"
@@ -20,8 +21,10 @@
 
 static int process_fd;
 static pid_t process;
+static uint64_t heartbeat_ms = 100; /* of the next process */
 static struct node_id node;
 static char frame[32768]; /* the content of the last frame received */
+static size_t frame_len;
 
 static void send_frame(enum frame_type type, const void *head, size_t head_len,
                        const struct buf *rest)
@@ -48,6 +51,7 @@ static enum frame_type receive_any_frame(void)
     CHECK(len < sizeof frame);
     CHECK(recv(process_fd, frame, len, MSG_WAITALL) == (ssize_t)len);
     frame[len] = '\0';
+    frame_len = len;
     return (enum frame_type)head[4];
 }
 
@@ -65,8 +69,10 @@ static enum frame_type receive_frame(void)
 
 static void open_process(uint32_t level, bool is_first)
 {
-    struct process_config open = {
-        .id = 1, .election_ms = 500, .heartbeat_ms = 100, .level = level};
+    struct process_config open = {.id = 1,
+                                  .election_ms = 5 * heartbeat_ms,
+                                  .heartbeat_ms = heartbeat_ms,
+                                  .level = level};
     int pair[2];
 
     CHECK_OK(node_id_parse(
@@ -510,5 +516,88 @@ TEST(process, voters_change_only_after_an_entry_of_the_leaders_term)
     while (e == ERR_BUSY)
         e = call_process(FRAME_MEMBER, &promotion, sizeof promotion);
     CHECK_EQ_U64(e, ERR_REFUSED);
+    (void)end_process();
+}
+
+enum { LIGHT_ID = 2, FULL_ID };
+
+/* Act as both followers until the next frame has been handled. commits[id] is the commit index
+ * that a follower has received, and `last` is the highest entry that any has received. */
+static enum frame_type follow(uint64_t commits[static FULL_ID + 1],
+                              uint64_t *last)
+{
+    struct {
+        uint64_t id;
+        struct node_id node;
+    } peer;
+    enum frame_type type = receive_any_frame();
+    struct raft_message m, reply = {.type = RAFT_APPEND_ENTRIES_RESULT};
+    const struct raft_append_entries *a = &m.append_entries;
+    struct buf b;
+
+    if (type != FRAME_SEND)
+        return type;
+    memcpy(&peer, frame, sizeof peer);
+    CHECK_OK(raft_read_message((const uint8_t *)frame + sizeof peer,
+                               frame_len - sizeof peer, &m));
+    CHECK_EQ_U64(m.type, RAFT_APPEND_ENTRIES);
+    *last = max_u64(*last, a->prev_log_index + a->n_entries);
+    commits[peer.id] = a->leader_commit;
+    reply.append_entries_result = (struct raft_append_entries_result){
+        .term = a->term, .last_log_index = a->prev_log_index + a->n_entries};
+    raft_clear_message(&m);
+    buf_init(&b, SIZE_MAX);
+    CHECK_OK(raft_put_message(&b, &reply));
+    send_frame(peer.id == LIGHT_ID ? FRAME_LIGHT_ACK : FRAME_RECEIVE, &peer,
+               sizeof peer, &b);
+    buf_clear(&b);
+    return type;
+}
+
+/* Repeat a request while the leader is busy. */
+static void call_as_followers(enum frame_type type, const struct buf *content,
+                              uint64_t *commits, uint64_t *last)
+{
+    struct consensus_result result;
+    uint64_t number = 1;
+
+    do {
+        send_frame(type, &number, sizeof number, content);
+        while (follow(commits, last) != FRAME_RESULT)
+            continue;
+        memcpy(&result, frame, sizeof result);
+    } while (result.status == ERR_BUSY);
+    CHECK_OK(result.status);
+}
+
+TEST(process, a_commit_is_announced_at_once_except_to_light_consumers)
+{
+    struct consensus_server servers[] = {{.id = LIGHT_ID}, {.id = FULL_ID}};
+    uint64_t commits[FULL_ID + 1] = {0}, last = 0;
+    struct buf b;
+
+    heartbeat_ms = 3600000;
+    open_process(FEATURE_LEVEL_MAX, true);
+    heartbeat_ms = 100;
+    while (!receive_servers().is_leader)
+        continue;
+    servers[0].node = servers[1].node = node;
+    servers[0].node.b[0] = 1;
+    servers[1].node.b[0] = 2;
+    buf_init(&b, SIZE_MAX);
+    CHECK_OK(buf_add(&b, servers, sizeof servers));
+    call_as_followers(FRAME_STANDBYS, &b, commits, &last);
+    buf_clear(&b);
+
+    make_command(KV_PUT, &b);
+    for (int i = 0; i < 3; i++) {
+        uint64_t before = last;
+
+        call_as_followers(FRAME_WRITE, &b, commits, &last);
+        while (last == before || commits[FULL_ID] < last)
+            (void)follow(commits, &last);
+        CHECK(commits[LIGHT_ID] < last);
+    }
+    buf_clear(&b);
     (void)end_process();
 }
