@@ -161,13 +161,21 @@ void mailbox_free(struct mailbox *mb)
 
 void mailbox_post(struct mailbox *mb, struct mail *m)
 {
+    m->next = NULL;
+    mailbox_post_list(mb, m);
+}
+
+void mailbox_post_list(struct mailbox *mb, struct mail *first)
+{
+    struct mail *last = first;
     bool was_empty;
 
-    m->next = NULL;
+    while (last->next != NULL)
+        last = last->next;
     pthread_mutex_lock(&mb->lock);
     was_empty = mb->first == NULL;
-    *mb->last = m;
-    mb->last = &m->next;
+    *mb->last = first;
+    mb->last = &last->next;
     if (was_empty && mb->fn != NULL)
         uv_async_send(&mb->wake);
     else if (was_empty)

@@ -36,6 +36,8 @@ void mailbox_free(struct mailbox *mb);
 
 /* Any thread. */
 void mailbox_post(struct mailbox *mb, struct mail *m);
+/* The same for a list that is linked by `next` and ends with NULL. The receiver takes it at once. */
+void mailbox_post_list(struct mailbox *mb, struct mail *first);
 
 /* Thread receiver only: all that has come, oldest first, linked by `next`.
  * Waits for at most `max_wait_ms` (UINT64_MAX: for ever) when there is

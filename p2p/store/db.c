@@ -750,11 +750,34 @@ void job_later(struct job *j, job_fn *next)
 static void send_to_db(struct job *j, job_db_fn *step, job_fn *next,
                        bool writes)
 {
+    struct store *s = j->store;
+    struct mail *m = &j->letter.mail;
+
     j->db = step;
     j->next = next;
     j->writes = writes;
     j->err = ERR_OK;
-    mailbox_post(j->store->db_box, &j->letter.mail);
+    if (s->group_end == NULL) {
+        mailbox_post(s->db_box, m);
+        return;
+    }
+    m->next = NULL;
+    *s->group_end = m;
+    s->group_end = &m->next;
+}
+
+void job_group_begin(struct store *s)
+{
+    assert(s->group_end == NULL);
+    s->group = NULL;
+    s->group_end = &s->group;
+}
+
+void job_group_end(struct store *s)
+{
+    s->group_end = NULL;
+    if (s->group != NULL)
+        mailbox_post_list(s->db_box, s->group);
 }
 
 void job_db_read(struct job *j, job_db_fn *step, job_fn *next)

@@ -547,6 +547,10 @@ void job_end(struct job *j);
  * all. Loop. */
 void job_db_read(struct job *j, job_db_fn *step, job_fn *next);
 void job_db_write(struct job *j, job_db_fn *step, job_fn *next);
+/* The steps between these two calls reach the store thread together, and so share a commit. Otherwise
+ * that thread would commit whenever it has caught up with the loop. Loop; not nested. */
+void job_group_begin(struct store *s);
+void job_group_end(struct store *s);
 
 /* The same as job_db_read(), but it does not wait for writes. The step only looks up
  * rows of blobs; it may run several times, and frees what it had made before. */

@@ -39,6 +39,7 @@ enum err doc_work_new(struct doc_work **out)
     buf_init(&w->vacancy.after, PLACE_MAX);
     buf_init(&w->bucket.begin, PLACE_MAX);
     buf_init(&w->bucket.end, PLACE_MAX);
+    buf_init(&w->gone, SIZE_MAX);
     ref_log_init(&w->log);
     map_init(&w->fresh, HASH_SIZE, SIZE_MAX);
     *out = w;
@@ -59,6 +60,7 @@ void doc_work_free(struct doc_work *w)
     buf_clear(&w->vacancy.after);
     buf_clear(&w->bucket.begin);
     buf_clear(&w->bucket.end);
+    buf_clear(&w->gone);
     ref_log_clear(&w->log);
     map_clear(&w->fresh);
     free_fills(w->fills);
@@ -117,7 +119,7 @@ static void drop_work(struct db *db)
     reset_work(w);
     free_fills(w->fills);
     w->fills = NULL;
-    w->has_gone = false;
+    buf_clear(&w->gone);
 }
 
 /* ---- steps ---------------------------------------------------------------
@@ -132,7 +134,8 @@ struct step_op {
     store_done_fn *done;
     void *arg;
     struct doc_fill *fills;
-    bool has_upkeep;       /* fade_start() is due */
+    struct buf gone; /* see struct doc_work */
+    bool is_log_due;
     max_align_t request[]; /* of store_step_copy(); then `arg` is this */
 };
 
@@ -146,6 +149,7 @@ static void answer_step(struct job *j)
     struct step_op *op = to_step(j);
 
     free_fills(op->fills);
+    buf_clear(&op->gone);
     if (op->done != NULL)
         op->done(j->err, op->arg);
     op_free(op);
@@ -184,12 +188,15 @@ static void next_fill(struct job *j)
 
 static void step_committed(struct job *j)
 {
+    struct step_op *op = to_step(j);
+
     if (j->err != ERR_OK) {
         answer_step(j);
         return;
     }
-    if (to_step(j)->has_upkeep)
+    if (op->is_log_due)
         fade_start(j->store);
+    fade_schedule(j->store, (struct slice){op->gone.ptr, op->gone.len});
     next_fill(j);
 }
 
@@ -207,9 +214,10 @@ static enum err run_write(struct job *j, struct db *db)
     op->fills = db->docs->fills;
     db->docs->fills = NULL;
     if (db->docs->log.is_touched)
-        e = ref_log_is_due(db, &op->has_upkeep);
-    op->has_upkeep = op->has_upkeep || db->docs->has_gone;
-    db->docs->has_gone = false;
+        e = ref_log_is_due(db, &op->is_log_due);
+    buf_clear(&op->gone);
+    op->gone = db->docs->gone;
+    buf_init(&db->docs->gone, SIZE_MAX);
     return e;
 }
 

@@ -122,14 +122,14 @@ struct doc_work {
     struct ref_log log;
     struct map fresh; /* contents put by this step, not named yet */
     struct doc_fill *fills;
-    bool has_gone; /* a row was added to doc_gone */
+    struct buf gone; /* int64_t: refs_start() of each row added to doc_gone */
 };
 
 /* ERR_NOMEM */
 ERR_RESULT enum err doc_work_new(struct doc_work **out);
 void doc_work_free(struct doc_work *w); /* may be NULL */
 
-/* Write what the step has gathered; `fills` and has_gone stay. */
+/* Write what the step has gathered; `fills` and `gone` stay. */
 ERR_RESULT enum err doc_work_end(struct db *db);
 
 /* ---- entries: doc_put.c -----------------------------------------------------*/

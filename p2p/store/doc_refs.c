@@ -453,10 +453,11 @@ enum err refs_keep(struct db *db, const struct hash *h)
 enum err refs_doubt(struct db *db, const struct hash *h)
 {
     sqlite3_stmt *st = db_stmt(db, DB_GONE_ADD);
+    int64_t start = refs_start(h);
+    enum err e = buf_add(&db->docs->gone, &start, sizeof start);
 
     db_bind_hash(st, 1, h);
-    db->docs->has_gone = true;
-    return db_done(db, st);
+    return e == ERR_OK ? db_done(db, st) : e;
 }
 
 /* Up to `max` notes after `after`, in the order in which they were made. */
@@ -495,25 +496,77 @@ enum err refs_settled(struct db *db, int64_t id)
  * no add of it is under way. It is removed if it was here for documents alone, no
  * entry names it and it has no tag. With a computed hold, it becomes a cached file instead.
  * If it is being filled or is guarded (remove.h), it is checked again later.
- * The same job keeps the log of references short. */
+ * The same job keeps the log of references short.
+ *
+ * The notes of GATHER_MS are checked in one run, because a commit for each of them would halve the
+ * rate of a single writer. Until its check, a noted blob is stored but looks like an ordinary file.
+ * `pending` therefore identifies these blobs for the access check. */
 #define LOT 512
 #define RETRY_MS 10000
+#define GATHER_MS 100
+
+/* The values of `pending`. */
+enum pending_check { CHECK_NEXT_RUN = 1, CHECK_THIS_RUN, CHECK_AT_RETRY };
+
+struct doubt_check {
+    struct fade *fade;
+    const struct refs_doubtful *note;
+};
 
 struct fade {
     struct job job;
     bool is_log_due;
     struct store *store;
     struct timer *timer; /* checks again what could not be removed */
+    struct timer *gather;
+    struct map pending; /* refs_start() of a noted blob -> enum pending_check */
+    store_decided_fn *on_decided;
+    void *on_decided_arg;
     bool is_running;
     bool is_asked;     /* while running: continue at the end */
     bool has_left;     /* notes up to `last` are left for later */
     bool is_retry_due; /* the next run begins with those notes */
     int64_t last;      /* note checked last */
+    int64_t last_left; /* the highest note whose check has failed; 0: none */
     struct refs_doubtful lot[LOT];
+    struct doubt_check checks[LOT];
     size_t len, waiting;
 };
 
 static void next_lot(struct fade *f);
+
+static enum err set_pending(struct fade *f, int64_t start,
+                            enum pending_check when)
+{
+    return map_set(&f->pending, &start, (void *)(uintptr_t)when);
+}
+
+static void move_pending(struct fade *f, enum pending_check from,
+                         enum pending_check to)
+{
+    const void *key;
+    void *when;
+
+    /* Replacing a value neither fails nor moves an entry. */
+    for (size_t it = 0; (when = map_next(&f->pending, &it, &key)) != NULL;)
+        if ((uintptr_t)when == from)
+            (void)!map_set(&f->pending, key, (void *)(uintptr_t)to);
+}
+
+static void end_pending(struct fade *f)
+{
+    size_t len = f->pending.len;
+    const void *key;
+    void *when;
+
+    for (size_t it = 0; (when = map_next(&f->pending, &it, &key)) != NULL;)
+        if ((uintptr_t)when == CHECK_THIS_RUN)
+            map_remove(&f->pending, key);
+    if (f->pending.len == 0)
+        map_clear(&f->pending);
+    if (f->pending.len < len && f->on_decided != NULL)
+        f->on_decided(f->on_decided_arg);
+}
 
 static void on_fade_timer(struct timer *t, void *arg)
 {
@@ -524,13 +577,18 @@ static void on_fade_timer(struct timer *t, void *arg)
     fade_start(s);
 }
 
-/* With nothing left the table is empty, and its ids begin again. */
+static void on_gathered(struct timer *t, void *arg)
+{
+    fade_start(arg);
+}
+
 static void end_fade(struct fade *f)
 {
     f->is_running = false;
-    if (!f->has_left)
-        f->last = 0;
+    /* SQLite reuses the ids above the highest note that remains. */
+    f->last = f->last_left;
     if (!atomic_load(&f->store->is_closing)) {
+        end_pending(f);
         /* Restarting the timer would let continuous writes postpone the retry forever. */
         if (f->has_left && !timer_is_active(f->timer))
             timer_start(f->timer, RETRY_MS);
@@ -539,6 +597,14 @@ static void end_fade(struct fade *f)
     }
     if (!f->is_running)
         cache_go_on(f->store);
+}
+
+/* The run ends before it has checked all notes. */
+static void abort_fade(struct fade *f)
+{
+    f->has_left = true;
+    move_pending(f, CHECK_THIS_RUN, CHECK_AT_RETRY);
+    end_fade(f);
 }
 
 static enum err run_shorten_log(struct job *j, struct db *db)
@@ -553,21 +619,38 @@ static void log_shortened(struct job *j)
     enum err e = j->err;
 
     job_end(j);
-    if (e == ERR_OK) {
+    if (e == ERR_OK)
         next_lot(f);
+    else
+        abort_fade(f);
+}
+
+/* A run that looked for later notes would never end beside a continuous writer. The author of such a
+ * note starts another run. */
+static void end_check(struct fade *f)
+{
+    if (--f->waiting > 0)
         return;
-    }
-    f->has_left = true;
-    end_fade(f);
+    if (f->len < LOT)
+        end_fade(f);
+    else
+        next_lot(f);
 }
 
 static void doubt_settled(enum err e, void *arg)
 {
-    struct fade *f = arg;
+    const struct doubt_check *c = arg;
+    struct fade *f = c->fade;
+    int64_t start = refs_start(&c->note->hash);
 
-    f->has_left = f->has_left || e != ERR_OK;
-    if (--f->waiting == 0)
-        next_lot(f);
+    if (e != ERR_OK) {
+        f->has_left = true;
+        if (c->note->id > f->last_left)
+            f->last_left = c->note->id;
+        if (map_get(&f->pending, &start) != NULL)
+            (void)!set_pending(f, start, CHECK_AT_RETRY);
+    }
+    end_check(f);
 }
 
 static void lot_found(struct job *j)
@@ -584,17 +667,19 @@ static void lot_found(struct job *j)
     if (e != ERR_OK) {
         log_warn(LOG_STORE, "cannot clean up the contents of documents: %s",
                  err_text(e));
-        f->has_left = true;
-    }
-    if (e != ERR_OK || f->len == 0) {
-        end_fade(f);
+        abort_fade(f);
         return;
     }
-    f->last = f->lot[f->len - 1].id;
+    if (f->len > 0)
+        f->last = f->lot[f->len - 1].id;
     f->waiting = f->len + 1; /* an answer can come from within the call */
-    for (size_t i = 0; i < f->len; i++)
-        remove_doubtful(s, &f->lot[i], doubt_settled, f);
-    doubt_settled(ERR_OK, f);
+    job_group_begin(s);
+    for (size_t i = 0; i < f->len; i++) {
+        f->checks[i] = (struct doubt_check){f, &f->lot[i]};
+        remove_doubtful(s, &f->lot[i], doubt_settled, &f->checks[i]);
+    }
+    job_group_end(s);
+    end_check(f);
 }
 
 static enum err find_lot(struct job *j, struct db *db)
@@ -623,16 +708,67 @@ void fade_start(struct store *s)
     if (f->is_running || atomic_load(&s->is_closing))
         return;
     if (f->is_retry_due) {
-        f->last = 0;
+        f->last = f->last_left = 0;
         f->has_left = f->is_retry_due = false;
+        move_pending(f, CHECK_AT_RETRY, CHECK_THIS_RUN);
     }
+    move_pending(f, CHECK_NEXT_RUN, CHECK_THIS_RUN);
+    timer_stop(f->gather);
     f->is_running = true;
     next_lot(f);
+}
+
+void fade_schedule(struct store *s, struct slice gone)
+{
+    struct fade *f = s->fade;
+    enum err e = ERR_OK;
+    int64_t start;
+
+    if (gone.len == 0 || atomic_load(&s->is_closing))
+        return;
+    for (size_t at = 0; e == ERR_OK && at < gone.len; at += sizeof start) {
+        memcpy(&start, gone.ptr + at, sizeof start);
+        e = set_pending(f, start, CHECK_NEXT_RUN);
+    }
+    if (e != ERR_OK)
+        fade_start(s);
+    else if (!timer_is_active(f->gather))
+        timer_start(f->gather, GATHER_MS);
+}
+
+bool store_is_removal_pending(const struct store *s, const struct hash *h)
+{
+    int64_t start = refs_start(h);
+
+    return map_get(&s->fade->pending, &start) != NULL;
+}
+
+void store_on_decided(struct store *s, store_decided_fn *fn, void *arg)
+{
+    s->fade->on_decided = fn;
+    s->fade->on_decided_arg = arg;
 }
 
 bool fade_is_running(const struct store *s)
 {
     return s->fade->is_running;
+}
+
+/* The notes that the previous process has left. */
+static enum err load_pending(struct fade *f, struct db *db)
+{
+    int64_t after = 0;
+    enum err e;
+
+    do {
+        e = refs_list(db, after, LOT, f->lot, &f->len);
+        for (size_t i = 0; e == ERR_OK && i < f->len; i++) {
+            after = f->lot[i].id;
+            e = set_pending(f, refs_start(&f->lot[i].hash), CHECK_NEXT_RUN);
+        }
+    } while (e == ERR_OK && f->len == LOT);
+    /* A damaged table must not keep the store closed. The first run reports it. */
+    return e == ERR_NOMEM ? e : ERR_OK;
 }
 
 enum err fade_new(struct store *s)
@@ -643,17 +779,22 @@ enum err fade_new(struct store *s)
     if (f == NULL)
         return ERR_NOMEM;
     f->store = s;
+    s->fade = f;
+    map_init(&f->pending, sizeof(int64_t), SIZE_MAX);
     e = timer_new(s->loop, on_fade_timer, s, &f->timer);
+    if (e == ERR_OK)
+        e = timer_new(s->loop, on_gathered, s, &f->gather);
+    if (e == ERR_OK)
+        e = load_pending(f, &s->db);
     if (e != ERR_OK)
-        free(f);
-    else
-        s->fade = f;
+        fade_free(s);
     return e;
 }
 
 void fade_stop(struct store *s)
 {
     timer_stop(s->fade->timer);
+    timer_stop(s->fade->gather);
 }
 
 void fade_free(struct store *s)
@@ -661,6 +802,8 @@ void fade_free(struct store *s)
     if (s->fade == NULL)
         return;
     timer_free(s->fade->timer);
+    timer_free(s->fade->gather);
+    map_clear(&s->fade->pending);
     free(s->fade);
     s->fade = NULL;
 }

@@ -54,7 +54,7 @@ ERR_RESULT enum err refs_claim(struct db *db, const struct hash *h,
 /* Somebody asks for the blob itself; remembered if it is yet to come. */
 ERR_RESULT enum err refs_keep(struct db *db, const struct hash *h);
 
-/* Note that a blob may no longer be needed. fade_start() is due. */
+/* Note that a blob may no longer be needed. fade_start() or fade_schedule() is due. */
 ERR_RESULT enum err refs_doubt(struct db *db, const struct hash *h);
 
 /* Such a note. */
@@ -92,13 +92,17 @@ void ref_log_save(struct ref_log *l);
 void ref_log_undo(struct ref_log *l);
 void ref_log_forget(struct ref_log *l);
 
-/* The removal of contents that documents no longer need. ERR_NOMEM */
+/* The removal of contents that documents no longer need. Call this before the store thread starts.
+ * ERR_NOMEM */
 ERR_RESULT enum err fade_new(struct store *s);
 void fade_stop(struct store *s); /* starts nothing more */
 void fade_free(struct store *s); /* after its last job has ended */
 
 /* Check the notes of refs_doubt(). */
 void fade_start(struct store *s);
+/* The same after a short delay, so that the removals of several steps share one commit. `gone` is
+ * that of struct doc_work, and may be empty. See store_is_removal_pending(). */
+void fade_schedule(struct store *s, struct slice gone);
 bool fade_is_running(const struct store *s);
 
 /* Check one blob, and remove it if nobody needs it (remove.c). Either way its note is

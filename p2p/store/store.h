@@ -786,3 +786,11 @@ void store_on_lost(struct store *s, store_lost_fn *fn, void *arg);
  * deletion is acknowledged. There is one listener; NULL ends it. */
 typedef void store_deleted_fn(const struct hash *h, void *arg);
 void store_on_deleted(struct store *s, store_deleted_fn *fn, void *arg);
+
+/* [loop] Has the blob lost its last document entry, while the store has not yet removed it or decided
+ * to keep it? That takes about 0.1 s, and longer while the blob is busy. The state survives a crash.
+ * A rare collision of hash prefixes also returns true. */
+bool store_is_removal_pending(const struct store *s, const struct hash *h);
+/* [loop] `fn` runs when such blobs have been decided. There is one listener; NULL ends it. */
+typedef void store_decided_fn(void *arg);
+void store_on_decided(struct store *s, store_decided_fn *fn, void *arg);

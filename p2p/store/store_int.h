@@ -49,11 +49,12 @@ struct store {
     struct files files;
     struct room room;
     uint64_t max_blob_bytes;
-    atomic_uint_least64_t quota; /* bytes of content; 0: none */
-    atomic_uint policy;          /* enum store_policy */
-    struct mailbox *box;         /* to the loop: struct letter */
-    struct mailbox *db_box;      /* to the store thread: struct job */
-    atomic_size_t reads_waiting; /* in db_box */
+    atomic_uint_least64_t quota;     /* bytes of content; 0: none */
+    atomic_uint policy;              /* enum store_policy */
+    struct mailbox *box;             /* to the loop: struct letter */
+    struct mailbox *db_box;          /* to the store thread: struct job */
+    atomic_size_t reads_waiting;     /* in db_box */
+    struct mail *group, **group_end; /* see job_group_begin(); NULL: no group */
     pthread_t thread;
     bool has_thread;
     struct row_reader *reader; /* reader.c; NULL: the store thread does it */

@@ -581,8 +581,8 @@ static enum err describe_value(struct node *n, const struct node_id *peer,
 
 /* The inputs for acl_check() are collected cheapest first. Collection stops as soon as the
  * remaining inputs cannot change the verdict. Errors: ERR_ACCESS, ERR_AGAIN */
-static enum err check_blob(struct node *n, const struct node_id *id,
-                           const struct hash *h, bool with_children)
+static enum err check_blob_rules(struct node *n, const struct node_id *id,
+                                 const struct hash *h, bool with_children)
 {
     const struct acl_peer peer = node_acl_peer(n, id);
     const struct acl_object closed = {.kind = ACL_BLOB, .is_value = true};
@@ -603,6 +603,19 @@ static enum err check_blob(struct node *n, const struct node_id *id,
      * blobs. */
     blob.has_ticket &= !with_children;
     return is_allowed(&peer, ACL_READ, blob) ? ERR_OK : ERR_ACCESS;
+}
+
+/* A deleted value stays in the store briefly, where it would pass for an ordinary file. A guest
+ * therefore waits until the store has removed it. Errors: ERR_ACCESS, ERR_AGAIN */
+static enum err check_blob(struct node *n, const struct node_id *id,
+                           const struct hash *h, bool with_children)
+{
+    enum err e = check_blob_rules(n, id, h, with_children);
+
+    return e == ERR_OK && store_is_removal_pending(n->store, h) &&
+                   !node_is_member(n, id)
+               ? ERR_AGAIN
+               : e;
 }
 
 static void note_grant(struct node *n, const struct node_id *peer)

@@ -392,6 +392,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.cluster_secret = node_cluster_secret(n);
     cfg.may_access = node_may_access_doc;
     cfg.values_indexed = node_access_resume;
+    store_on_decided(n->store, node_access_resume, n);
     cfg.is_removed = is_removed;
     cfg.has_rejoined = has_rejoined;
     cfg.roles = &node_doc_roles;

@@ -209,6 +209,32 @@ test('with cluster.secret only members learn which blobs a node has', async (t) 
   assert.deepEqual(await providers(outsider, hash), []);
 });
 
+for (const mode of ['no cluster', 'cluster.secret', 'member list']) {
+  test(`${mode}: a replaced or deleted value never reaches a guest, also after a crash`, async (t) => {
+    const { host, peers: { outsider } } = await startMode(t, mode);
+    const doc = await newDoc(host);
+    // With a secret, a guest may read files but no values. Otherwise the ticket opens the values.
+    await share(host, doc);
+    const canReadValues = mode !== 'cluster.secret';
+    assert.ok(await outsider.canFetch(host, canReadValues ? (await put(host, doc)).hash : await addBlob(host)));
+    for (const size of [10, 50_000]) {
+      const [replaced, deleted, kept] = await Promise.all([1, 2, 3].map(() => put(host, doc, randomBytes(size))));
+      await host.api('PUT', `/docs/${doc}/entries/${replaced.key}`, { body: 'new' });
+      assert.equal(await outsider.canFetch(host, replaced.hash), false);
+      await host.api('DELETE', `/docs/${doc}/entries/${deleted.key}`);
+      assert.equal(await outsider.canFetch(host, deleted.hash), false);
+      await addBlob(host, kept.body);
+      await host.api('DELETE', `/docs/${doc}/entries/${kept.key}`);
+      assert.equal(await outsider.canFetch(host, kept.hash), canReadValues);
+    }
+    const { key, hash } = await put(host, doc);
+    await host.api('DELETE', `/docs/${doc}/entries/${key}`);
+    await host.kill9();
+    await host.restart({ samePort: true });
+    assert.equal(await outsider.canFetch(host, hash), false);
+  });
+}
+
 // ---- what a ticket opens ------------------------------------------------------------
 
 test('the ticket of a blob does not open the blobs whose hashes it contains', async (t) => {

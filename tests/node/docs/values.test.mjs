@@ -1,13 +1,29 @@
 // Documents that are listed with their values, and the forms that an import accepts.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
 import { firn, lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
+import { until } from '../lib/wait.mjs';
 
 const released = releasedPrograms('0.2.0');
+
+test('the removals of overwritten values share their commits', async (t) => {
+  const node = await Firnd.start(t);
+  const [writes, gatherMs] = [200, 100];
+  const put = () => node.api('PUT', '/docs/metadata/entries/k', { body: randomBytes(100) });
+  const [before, start] = [await node.metric('firn_store_commits_total'), performance.now()];
+  const hashes = [];
+  for (let i = 0; i < writes; i++) hashes.push((await put()).hash);
+  await until('the last replaced value is removed', async () =>
+    (await node.call('HEAD', `/api/v1/blobs/${hashes.at(-2)}`)).status === 404);
+  const extra = await node.metric('firn_store_commits_total') - before - writes;
+  // A slow machine gathers fewer removals in each period. A commit also ends after a limited time.
+  assert.ok(extra <= 10 + 3 * (performance.now() - start) / gatherMs, `${extra} further commits`);
+});
 
 test('documents with their values', async (t) => {
   const node = await Firnd.start(t);

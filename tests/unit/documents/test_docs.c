@@ -7,6 +7,7 @@
 #include "documents/documents_int.h"
 #include "documents/live.h"
 #include "store/doc_refs.h"
+#include "store/remove.h"
 #include "transfers/smalls.h"
 
 TEST(docs, the_same_name_is_the_same_document)
@@ -300,7 +301,7 @@ TEST(docs, a_replaced_value_stays_for_a_pending_write_of_the_same_bytes)
     slow->writer.is_renewing = true; /* delays its writes */
     doc_write(slow, NULL, &copy, 1, on_err, &a);
     CHECK_OK(put_large(&n, doc, "k", 2, DOC_IF_ANY, &other));
-    RUN_UNTIL(w.loop, !fade_is_running(n.store));
+    RUN_UNTIL(w.loop, !store_is_removal_pending(n.store, &copy.hash));
     writer_renewed(slow, NULL);
     RUN_UNTIL(w.loop, a.is_there);
     CHECK_OK(copy.err);
@@ -327,6 +328,47 @@ TEST(docs, a_large_value_goes_with_the_entry_that_named_it)
               ERR_MISMATCH);
     RUN_UNTIL(w.loop, !is_held(&n, &refused));
     CHECK(is_held(&n, &second));
+    live_node_close(&n);
+    world_close(&w);
+}
+
+static enum store_hold hold_unknown(const struct hash *h, void *arg)
+{
+    return STORE_HOLDS_UNKNOWN;
+}
+
+static void count_decision(void *arg)
+{
+    ++*(unsigned *)arg;
+}
+
+TEST(docs, a_replaced_value_is_pending_until_it_is_removed)
+{
+    struct hash busy, second, third;
+    unsigned decisions = 0;
+    struct live_node n;
+    struct world w;
+    struct doc *doc;
+
+    world_open(&w);
+    live_node_open(&n, &w, 1, "");
+    store_on_decided(n.store, count_decision, &decisions);
+    doc = live_create(&n, "x").doc;
+    CHECK_OK(put_large(&n, doc, "k", 1, DOC_IF_ANY, &busy));
+    store_set_holds(n.store, hold_unknown, NULL);
+    CHECK_OK(put_large(&n, doc, "k", 2, DOC_IF_ANY, &second));
+    RUN_UNTIL(w.loop, fade_is_running(n.store));
+    RUN_UNTIL(w.loop, !fade_is_running(n.store));
+    CHECK(is_held(&n, &busy) && store_is_removal_pending(n.store, &busy));
+
+    /* A later removal neither waits for the retry of that one, nor ends its state. */
+    store_set_holds(n.store, NULL, NULL);
+    decisions = 0;
+    CHECK_OK(put_large(&n, doc, "k", 3, DOC_IF_ANY, &third));
+    RUN_UNTIL(w.loop, !store_is_removal_pending(n.store, &second));
+    CHECK(!is_held(&n, &second) && decisions > 0);
+    CHECK(!store_is_removal_pending(n.store, &third));
+    CHECK(store_is_removal_pending(n.store, &busy) == is_held(&n, &busy));
     live_node_close(&n);
     world_close(&w);
 }

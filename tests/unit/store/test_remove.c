@@ -338,6 +338,8 @@ TEST(remove, a_collection_deleted_at_shutdown_frees_its_files_after_the_start)
     s.hold = STORE_HOLDS_UNKNOWN;
     CHECK(run_request(&s, LAST_COLLECTION) == 'k');
     fixture_reopen(&f);
-    WAIT_UNTIL(&f, !is_stored(&s));
+    CHECK(store_is_removal_pending(f.store, &s.hash));
+    WAIT_UNTIL(&f, !store_is_removal_pending(f.store, &s.hash));
+    CHECK(!is_stored(&s));
     fixture_close(&f);
 }
