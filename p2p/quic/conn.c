@@ -576,7 +576,7 @@ static enum err from_ng(int rc)
 }
 
 static enum err start_client(struct conn *c, const ngtcp2_path *path,
-                             uint64_t timeout_ms)
+                             bool is_low_volume, uint64_t timeout_ms)
 {
     ngtcp2_settings settings;
     ngtcp2_transport_params params;
@@ -587,7 +587,7 @@ static enum err start_client(struct conn *c, const ngtcp2_path *path,
     fill_settings(c, path, timeout_ms, &settings);
     fill_params(c->q, &params);
     /* Every path carries this size, so neither side probes. */
-    if (find_protocol(c)->is_low_volume)
+    if (is_low_volume || find_protocol(c)->is_low_volume)
         params.max_udp_payload_size = settings.max_tx_udp_payload_size =
             NGTCP2_MAX_UDP_PAYLOAD_SIZE;
     random_cid(&scid, QUIC_CID_LEN);
@@ -614,8 +614,8 @@ void conn_path_from(struct udp *udp, const struct addr *remote,
 
 enum err conn_new_client(struct quic *q, const struct node_id *peer,
                          const struct addr *remote, struct udp *udp,
-                         const char *alpn, uint64_t timeout_ms,
-                         struct conn **out)
+                         const char *alpn, bool is_low_volume,
+                         uint64_t timeout_ms, struct conn **out)
 {
     struct conn *c = alloc_conn(q);
     struct addr local;
@@ -635,7 +635,7 @@ enum err conn_new_client(struct quic *q, const struct node_id *peer,
     if (quic_detour_id(remote) != NULL)
         c->detour = *remote;
     conn_path_from(udp, remote, &local, &path);
-    e = start_client(c, &path, timeout_ms);
+    e = start_client(c, &path, is_low_volume, timeout_ms);
     if (e == ERR_OK)
         e = tls_session_new(q->tls, &c->link, peer, alpn, &c->tls);
     if (e == ERR_OK)

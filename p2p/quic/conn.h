@@ -122,6 +122,10 @@ void conn_set_keep_alive(struct conn *c, uint64_t ms);
  * any more. The interval grows while the peer is slow or silent. */
 void conn_set_probe(struct conn *c, uint64_t ms);
 
+/* The caller will send a response on this connection within a few milliseconds. The acknowledgement of
+ * the request waits for that packet, for 15 ms at most. Not for a connection on a transport thread. */
+void conn_expect_response(struct conn *c);
+
 /* When the last datagram of it came: base/clock.h, monotonic. */
 uint64_t conn_heard_ms(const struct conn *c);
 

@@ -117,6 +117,10 @@ struct conn {
     struct list actions; /* those with something to tell their user */
     struct list waiting; /* struct conn_wait: for a stream */
     bool got_packets;    /* since the last flush */
+    uint64_t
+        response_due_ns; /* see conn_expect_response(); 0: none is expected */
+    /* The peer's bidirectional streams that count against its limit, and the closed ones among them. */
+    uint64_t counted_streams, closed_streams;
 
     bool want_close; /* by the user */
     uint64_t close_code;
@@ -165,8 +169,8 @@ static inline struct conn *conn_from_user(void *user)
  * whoever answers. */
 ERR_RESULT enum err conn_new_client(struct quic *q, const struct node_id *peer,
                                     const struct addr *remote, struct udp *udp,
-                                    const char *alpn, uint64_t timeout_ms,
-                                    struct conn **out);
+                                    const char *alpn, bool is_low_volume,
+                                    uint64_t timeout_ms, struct conn **out);
 
 /* Accept: what the first datagram told. */
 struct conn_hello {

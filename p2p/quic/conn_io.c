@@ -436,6 +436,24 @@ static void count_window_stall(struct conn *c)
     c->window_stalls += info.bytes_in_flight < NGTCP2_MAX_UDP_PAYLOAD_SIZE;
 }
 
+/* Below the max_ack_delay that the peer assumes, which is 25 ms. */
+#define RESPONSE_WAIT_NS (15 * CLOCK_NS_PER_MS)
+
+void conn_expect_response(struct conn *c)
+{
+    if (c->response_due_ns == 0)
+        c->response_due_ns = clock_mono_ns() + RESPONSE_WAIT_NS;
+}
+
+static bool awaits_response(struct conn *c)
+{
+    if (c->response_due_ns != 0 &&
+        (!list_is_empty(&c->sending) || !list_is_empty(&c->blocked) ||
+         !list_is_empty(&c->actions) || clock_mono_ns() >= c->response_due_ns))
+        c->response_due_ns = 0;
+    return c->response_due_ns != 0;
+}
+
 void conn_flush(struct conn *c)
 {
     int rc;
@@ -448,6 +466,10 @@ void conn_flush(struct conn *c)
     }
     if (c->want_close) {
         conn_end_by_user(c);
+        return;
+    }
+    if (awaits_response(c)) {
+        expiry_set(&c->q->expiries, &c->expiry, c->response_due_ns);
         return;
     }
     try_blocked(c);
@@ -615,11 +637,28 @@ void conn_offer_stream(struct conn *c, struct stream *s)
     }
 }
 
+/* Raising the peer's limit after each request would cost two further datagrams. The limit is therefore
+ * raised in steps, unless the peer uses half of it. */
+static void raise_stream_limit(struct conn *c)
+{
+    uint64_t max = c->q->cfg.max_streams;
+
+    if (c->closed_streams < max / 8 && c->counted_streams < max / 2)
+        return;
+    ngtcp2_conn_extend_max_streams_bidi(c->ng, c->closed_streams);
+    c->counted_streams -= min_u64(c->closed_streams, c->counted_streams);
+    c->closed_streams = 0;
+}
+
 static int on_stream_open(ngtcp2_conn *ng, int64_t id, void *user)
 {
     struct conn *c = conn_from_user(user);
     struct stream *s;
 
+    if (ngtcp2_is_bidi_stream(id)) {
+        c->counted_streams++;
+        raise_stream_limit(c);
+    }
     if (stream_new(c, id, &s) != ERR_OK)
         return NGTCP2_ERR_CALLBACK_FAILURE;
     ngtcp2_conn_set_stream_user_data(ng, id, s);
@@ -672,10 +711,12 @@ static int on_stream_close(ngtcp2_conn *ng, uint32_t flags, int64_t id,
         0; /* it may have been reset, and nothing is acknowledged */
     c->lost_before += ngtcp2_conn_get_stream_loss_count(ng, id);
     if (!ngtcp2_conn_is_local_stream(ng, id)) {
-        if (ngtcp2_is_bidi_stream(id))
-            ngtcp2_conn_extend_max_streams_bidi(ng, 1);
-        else
+        if (ngtcp2_is_bidi_stream(id)) {
+            c->closed_streams++;
+            raise_stream_limit(c);
+        } else {
             ngtcp2_conn_extend_max_streams_uni(ng, 1);
+        }
     }
     stream_end(stream_user, ERR_OK);
     return 0;

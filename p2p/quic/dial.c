@@ -58,6 +58,7 @@ struct attempt {
     bool is_long_silent;    /* for DETOUR_BEHIND_MAX_MS, in a series of dials */
     bool has_pong;          /* a direct address has responded to a ping */
     bool needs_pong;        /* see quic_dial_probe_first() */
+    bool is_low_volume;     /* see quic_dial_low_volume() */
     uint64_t https_at_ms;   /* a relayed circuit has a lead until then */
     uint64_t start_at_ms;   /* next QUIC start */
     uint64_t give_up_at_ms; /* somebody refused: the others have so long */
@@ -422,6 +423,12 @@ void quic_dial_probe_first(struct dial *d)
     a->needs_pong = !a->has_pong && a->dials.next == &d->node;
 }
 
+void quic_dial_low_volume(struct dial *d)
+{
+    if (d->a != NULL)
+        d->a->is_low_volume = true;
+}
+
 void quic_dial_cancel(struct dial *d)
 {
     struct attempt *a = d->a;
@@ -740,7 +747,8 @@ static void start(struct attempt *a, struct candidate *k)
         quic_count_limit(q);
     else
         e = conn_new_client(q, a->is_blind ? NULL : &a->peer, &k->addr, k->udp,
-                            a->alpn, q->cfg.handshake_timeout_ms, &k->c);
+                            a->alpn, a->is_low_volume,
+                            q->cfg.handshake_timeout_ms, &k->c);
     if (e != ERR_OK) {
         fail_candidate(k, e, err_text(e));
         return;

@@ -20,7 +20,7 @@ static void knock(struct pair *p, gnutls_certificate_credentials_t cred)
 
     CHECK_OK(conn_new_client(p->a.q, &p->b.key.id, &p->b.addr,
                              quic_socket_for(p->a.q, &p->b.addr), PAIR_ALPN,
-                             5000, &c));
+                             false, 5000, &c));
     conn_ref(c);
     gnutls_credentials_clear(c->tls);
     CHECK(gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, cred) == 0);

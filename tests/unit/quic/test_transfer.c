@@ -1,3 +1,4 @@
+#include "quic/dial_probe.h"
 #include "quic_pair.h"
 
 TEST(transfer, bytes_go_both_ways_and_end_in_order)
@@ -127,6 +128,76 @@ TEST(transfer, the_stream_limit_gives_way_when_streams_close)
     RUN_UNTIL(p->loop, all_closed(f, 10));
     RUN_UNTIL(p->loop, conn_open_stream(p->a.c, &flow_ops, &f[100],
                                         &f[100].s) == ERR_OK);
+    pair_free(p);
+}
+
+TEST(transfer, the_stream_limit_rises_in_steps_but_is_fully_usable)
+{
+    struct pair *p = pair_new();
+    static struct flow f[100];
+    size_t len = 0;
+
+    p->b.next = (struct flow){.to_send = 10, .reply = true, .finish = true};
+    for (size_t i = 0; i < 5; i++) {
+        flow_open(&p->a, &f[0], 10, true);
+        RUN_UNTIL(p->loop, f[0].closed && p->b.flows[i].closed);
+    }
+    f[0] = (struct flow){0};
+    while (len < 100 &&
+           conn_open_stream(p->a.c, &flow_ops, &f[len], &f[len].s) == ERR_OK) {
+        f[len].to_send = 10;
+        flow_fill(&f[len++]);
+    }
+    CHECK_EQ_U64(len, 95);
+    for (; len < 100; len++)
+        RUN_UNTIL(p->loop, f[len].s != NULL ||
+                               conn_open_stream(p->a.c, &flow_ops, &f[len],
+                                                &f[len].s) == ERR_OK);
+    pair_free(p);
+}
+
+static struct conn_stats stats_of(const struct peer *p)
+{
+    struct conn_stats st;
+
+    conn_get_stats(p->c, &st);
+    return st;
+}
+
+TEST(transfer, an_acknowledgement_waits_only_briefly_for_a_response)
+{
+    struct pair *p = pair_new();
+    uint64_t start_ms = clock_mono_ms(), packets = stats_of(&p->b).packets_tx;
+    struct flow f;
+
+    conn_expect_response(p->b.c);
+    flow_open(&p->a, &f, 5000, false);
+    RUN_UNTIL(p->loop, p->b.flows[0].got == 5000);
+    CHECK(stats_of(&p->b).packets_tx == packets ||
+          clock_mono_ms() - start_ms >= 15);
+    RUN_UNTIL(p->loop, f.released == f.pieces);
+    pair_free(p);
+}
+
+TEST(transfer, a_dial_for_a_low_volume_keeps_the_smallest_datagrams)
+{
+    struct pair *p = calloc(1, sizeof *p);
+    struct quic_config ca, cb;
+    struct dial *dial;
+    struct flow f;
+
+    CHECK(p != NULL);
+    pair_defaults(p, &ca, &cb);
+    peer_open_with(&p->a, &ca);
+    peer_open_with(&p->b, &cb);
+    CHECK_OK(quic_dial(p->a.q, &p->b.key.id, &p->b.addr, 1, PAIR_ALPN, UNTIL_MS,
+                       peer_on_dialled, &p->a, &dial));
+    quic_dial_low_volume(dial);
+    RUN_UNTIL(p->loop, p->a.dialled && p->b.accepted == 1);
+    flow_open(&p->a, &f, 200000, true);
+    RUN_UNTIL(p->loop, p->b.flows[0].fin);
+    CHECK_EQ_U64(stats_of(&p->a).udp_payload, 1200);
+    CHECK_EQ_U64(stats_of(&p->b).udp_payload, 1200);
     pair_free(p);
 }
 
