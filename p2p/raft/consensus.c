@@ -61,6 +61,7 @@
 #define CROWD_CONSUMERS 8
 #define CROWD_MS 10000
 #define BATCH_PAUSE_PER_SERVER_MS 20
+#define SURVEY_PER_CONSUMER_MS UINT64_C(2) /* see is_survey_due() */
 #define TICK_PER_CONSUMER_MS 4
 #define HEARTBEAT_MS 100
 #define RESTART_FIRST_MS 100
@@ -2091,16 +2092,34 @@ void consensus_wake(struct consensus *c)
     c->is_resting = false;
 }
 
+/* A survey visits every member, and the polls of a crowd keep the timer at its short interval. While
+ * there is a leader, the pause between surveys therefore grows with the number of consumers. */
+static bool is_survey_due(const struct consensus *c)
+{
+    uint64_t pause_ms =
+        min_u64(SURVEY_PER_CONSUMER_MS * c->light_len, REST_MS - RAFT_TICK_MS);
+
+    return !c->state.has_leader || c->left != NULL || pause_ms < RAFT_TICK_MS ||
+           loop_now_ms(c->cfg.loop) - c->surveyed_ms >= pause_ms;
+}
+
 static void on_reconcile_timer(struct timer *t, void *arg)
 {
     struct consensus *c = arg;
+    bool is_due;
 
     reap_process(c);
-    statuses_tick(c);
-    expire_discarded(c);
-    adapt_election_timeout(c);
-    reconcile(c);
-    if (links_tick(c) || !is_settled(c)) {
+    is_due = is_survey_due(c);
+    if (is_due) {
+        c->surveyed_ms = loop_now_ms(c->cfg.loop);
+        statuses_tick(c);
+        expire_discarded(c);
+        adapt_election_timeout(c);
+        reconcile(c);
+    }
+    if (is_due || c->are_links_busy)
+        c->are_links_busy = links_tick(c);
+    if (c->are_links_busy || !is_due || !is_settled(c)) {
         c->is_resting = false;
         timer_start_repeat(t, tick_interval_ms(c));
     } else if (!c->is_resting) {
@@ -2388,6 +2407,7 @@ void consensus_free(struct consensus *c)
     map_clear(&c->links);
     map_clear(&c->calls);
     timer_free(c->reconcile_timer);
+    raft_compressor_clear(&c->compressor);
     timer_free(c->retry_timer);
     free(c->servers);
     free(c->dir);

@@ -9,6 +9,7 @@
 #include "base/frames.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "raft/compression.h"
 #include "raft/consensus.h"
 #include "raft/discarded.h"
 #include "raft/lineage.h"
@@ -194,7 +195,11 @@ struct consensus {
     struct timer *retry_timer;     /* retries calls that wait for a leader */
     bool is_in_cluster;
     bool is_closing, is_reconciling;
-    bool is_resting; /* `reconcile_timer` has its long interval */
+    bool is_resting;      /* `reconcile_timer` has its long interval */
+    uint64_t surveyed_ms; /* when that timer last visited all members */
+    bool are_links_busy;  /* a dial or a request awaits links_tick() */
+    struct raft_compressor compressor;
+    uint64_t compressed_ms; /* when the compressor was last used */
     struct raft_member member;
     /* the file "member" existed when consensus_enter() was called */
     bool had_member_state;

@@ -35,11 +35,17 @@ static bool has_news(const struct pacing *p,
            a->leader_commit != p->commit;
 }
 
+static bool has_new_keys(const struct pacing *p,
+                         const struct raft_append_entries *a)
+{
+    return p->commit < p->last_command && has_news(p, a);
+}
+
 static uint64_t heartbeat_ms(const struct pacing *p,
                              const struct raft_append_entries *a,
                              size_t servers)
 {
-    return p->is_light && p->calm_beats >= CALM_BEATS && !has_news(p, a)
+    return p->is_light && p->calm_beats >= CALM_BEATS && !has_new_keys(p, a)
                ? pacing_rest_ms(servers)
                : pacing_quiet_ms(servers);
 }
@@ -89,7 +95,7 @@ void pacing_note_sent(struct pacing *p, const struct raft_append_entries *a,
     /* The deferred entries may take several messages. */
     if (has_needed_entries(p))
         pacing_require(p, a->leader_commit);
-    p->calm_beats = has_news(p, a) ? 0 : p->calm_beats + 1;
+    p->calm_beats = has_new_keys(p, a) ? 0 : p->calm_beats + 1;
     p->sent_ms = now_ms;
     if (p->silent_ms == 0)
         p->silent_ms = now_ms;

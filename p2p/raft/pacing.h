@@ -8,7 +8,8 @@
  *     busy follower    has one message in transit, so the next message carries several writes
  *     silent follower  is retried with backoff
  *     light consumer   receives entries that do not concern it with its next heartbeat or needed entry
- *     resting consumer has promptly confirmed several heartbeats, and receives one after pacing_rest_ms()
+ *     resting consumer has promptly confirmed several heartbeats, and receives one after pacing_rest_ms();
+ *                      a new key ends the rest, but a new server list does not
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
@@ -31,7 +32,9 @@ struct pacing {
     bool was_rejected;   /* the follower rejected the last message */
     bool is_light;       /* the follower is a light consumer */
     uint64_t needed;     /* the index up to which no entry is deferred */
-    uint64_t calm_beats; /* consecutive heartbeats without news or delay */
+    uint64_t calm_beats; /* consecutive heartbeats without new keys or delay */
+    uint64_t
+        last_command; /* set by the caller: the index of the last entry that may change a key */
 };
 
 /* The interval of heartbeats to an idle non-voter, in a cluster of `servers` servers. */

@@ -310,6 +310,7 @@ static bool drops_message(struct raft_process *proc,
         pacing_require(p, raft_last_index(&proc->raft));
     }
     pacing_require(p, proc->urgent_index);
+    p->last_command = proc->command_index;
     if (!pacing_allows(p, &m->append_entries, r->configuration.n, now) &&
         m->server_id != r->leader_state.promotee_id &&
         !is_voter(r, m->server_id))
@@ -705,6 +706,7 @@ static enum err append_command(struct raft_process *proc, uint64_t number,
         memcpy(buf.base, command.ptr, command.len);
         w->proc = proc;
         w->number = number;
+        proc->command_index = index;
         if (is_urgent)
             proc->urgent_index = index;
         rc = raft_apply(&proc->raft, &w->req, &buf, 1, on_written);

@@ -122,6 +122,8 @@ struct raft_process {
 
     struct map pacings;    /* id of a follower -> struct pacing */
     uint64_t urgent_index; /* of the last entry that concerns all servers */
+    uint64_t
+        command_index; /* of the last command that this leader has appended */
     struct timer *announcement; /* see process_commits.c */
     uint64_t committed_ms;      /* when the leader last applied a command */
 

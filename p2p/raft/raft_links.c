@@ -399,6 +399,9 @@ static void deliver_message(struct raft_in *in, struct slice message)
     m->message_ms = loop_now_ms(c->cfg.loop);
     if (m->probed_ms != 0)
         consensus_wake(c);
+    /* This saves the leader one datagram for each message to each consumer. */
+    if (status_is_consumer(statuses_self(c)))
+        conn_expect_response(in->conn);
     note_acknowledged(l, message);
     note_round_trip(l, message);
     memcpy(head, &in->from, sizeof in->from);
@@ -774,7 +777,7 @@ static bool may_dial(struct raft_link *l)
     if (status_is_voter(map_get(&c->statuses, &l->node)) ||
         c->dials++ < DIALS_PER_TICK)
         return true;
-    l->is_dial_due = true;
+    l->is_dial_due = c->are_links_busy = true;
     consensus_wake(c);
     return false;
 }
@@ -803,10 +806,16 @@ static bool has_conn(struct raft_link *l)
     m->find(&at, m->arg);
     if (quic_dial(m->quic(m->arg), &l->node, at.addrs, at.len,
                   alpns[l->c->level - FEATURE_LEVEL_BASE], dial_timeout_of(l),
-                  on_dialled, l, &l->dial) != ERR_OK)
+                  on_dialled, l, &l->dial) != ERR_OK) {
         l->dial_ms = now + DIAL_AGAIN_MAX_MS;
-    else if (awaits_member(l))
+        return false;
+    }
+    if (awaits_member(l))
         quic_dial_probe_first(l->dial);
+    /* No write waits for a consumer, so the probes for larger datagrams would not pay. */
+    if (find_consumer(l->c, &l->node) != NULL ||
+        status_is_consumer(statuses_self(l->c)))
+        quic_dial_low_volume(l->dial);
     return false;
 }
 
@@ -899,8 +908,13 @@ static bool send_bytes(struct stream *s, struct buf *b)
 static bool add_compressed(const struct raft_link *l, struct raft_dictionary *d,
                            struct slice message, struct buf *out)
 {
-    return status_is_light(l->c, map_get(&l->c->statuses, &l->node)) &&
-           raft_compress(d, message, out) == ERR_OK;
+    struct consensus *c = l->c;
+
+    if (!status_is_light(c, map_get(&c->statuses, &l->node)) ||
+        raft_compress(&c->compressor, d, message, out) != ERR_OK)
+        return false;
+    c->compressed_ms = loop_now_ms(c->cfg.loop);
+    return true;
 }
 
 static void send_snapshot(struct raft_link *l, uint64_t to,
@@ -1086,6 +1100,7 @@ enum err links_request(struct consensus *c, const struct node_id *to,
     list_push_back(&l->requests, &a->node);
     if (out != NULL)
         *out = a;
+    c->are_links_busy = true;
     consensus_wake(c);
     if (has_conn(l))
         send_requests(l);
@@ -1162,6 +1177,8 @@ bool links_tick(struct consensus *c)
     struct raft_link *l;
 
     connect_voters(c);
+    if (loop_now_ms(c->cfg.loop) - c->compressed_ms >= IDLE_MS)
+        raft_compressor_clear(&c->compressor);
     for (size_t it = 0; (l = map_next(&c->links, &it, NULL)) != NULL;) {
         const struct member_status *s = map_get(&c->statuses, &l->node);
 

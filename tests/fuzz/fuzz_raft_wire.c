@@ -35,11 +35,12 @@ static void check_again(const struct raft_message *m)
 static void check_compression(struct slice input)
 {
     struct raft_dictionary sender = {0}, receiver = {0};
+    struct raft_compressor c = {0};
     struct buf wire, plain;
 
     buf_init(&wire, SIZE_MAX);
     buf_init(&plain, RAFT_COMPRESS_MAX);
-    for (int i = 0; i < 2 && raft_compress(&sender, input, &wire) == ERR_OK;
+    for (int i = 0; i < 2 && raft_compress(&c, &sender, input, &wire) == ERR_OK;
          i++) {
         enum err e =
             raft_expand(&receiver, (struct slice){wire.ptr, wire.len}, &plain);
@@ -50,6 +51,7 @@ static void check_compression(struct slice input)
     }
     if (raft_expand(&receiver, input, &plain) != ERR_OK)
         assert(plain.len == 0);
+    raft_compressor_clear(&c);
     raft_dictionary_clear(&sender);
     raft_dictionary_clear(&receiver);
     buf_clear(&wire);

@@ -6,6 +6,7 @@
 #include "raft/raft_message.h"
 #include "test.h"
 
+static struct raft_compressor compressor;
 static struct raft_dictionary sender, receiver;
 static struct raft_configuration servers;
 static struct buf plain, wire, expanded;
@@ -25,6 +26,7 @@ static void end(void)
     buf_clear(&expanded);
     raft_dictionary_clear(&sender);
     raft_dictionary_clear(&receiver);
+    raft_compressor_clear(&compressor);
     raft_configuration_close(&servers);
 }
 
@@ -37,7 +39,8 @@ static enum err send_entry(enum raft_entry_type type, struct raft_buffer data)
 
     plain.len = wire.len = 0;
     CHECK_OK(raft_put_message(&plain, &m));
-    return raft_compress(&sender, (struct slice){plain.ptr, plain.len}, &wire);
+    return raft_compress(&compressor, &sender,
+                         (struct slice){plain.ptr, plain.len}, &wire);
 }
 
 static void send_longer_list(unsigned added)
@@ -90,15 +93,56 @@ TEST(compression, a_list_costs_only_its_new_servers)
 
 TEST(compression, truncation_and_a_wrong_dictionary_are_detected)
 {
+    struct raft_dictionary other = {0};
+    char *digit;
+
     begin();
     send_longer_list(100);
     check_received();
+    /* The other dictionary differs in one digit of one address. */
+    digit = memmem(plain.ptr, plain.len, servers.servers[50].address, 16);
+    *digit = *digit == '0' ? '1' : '0';
+    CHECK_OK(raft_compress(&compressor, &other,
+                           (struct slice){plain.ptr, plain.len}, &wire));
     send_longer_list(1);
     for (size_t len = 0; len < wire.len; len++)
         CHECK_ERR(receive(len), ERR_PROTO);
-    receiver.bytes.ptr[receiver.list_len / 2] ^= 1;
-    CHECK_ERR(receive(wire.len), ERR_PROTO);
-    receiver.bytes.ptr[receiver.list_len / 2] ^= 1;
+    CHECK_ERR(
+        raft_expand(&other, (struct slice){wire.ptr, wire.len}, &expanded),
+        ERR_PROTO);
     check_received();
+    raft_dictionary_clear(&other);
+    end();
+}
+
+TEST(compression, streams_with_the_same_history_share_their_results)
+{
+    enum { STREAMS = 50, LISTS = 6 };
+    struct raft_dictionary from[STREAMS] = {0}, to[STREAMS] = {0};
+    uint64_t before = compressor.computed;
+
+    begin();
+    for (size_t list = 0; list < LISTS; list++) {
+        send_longer_list(20);
+        /* The odd streams miss the second list, so their next result differs. */
+        for (size_t i = 0; i < STREAMS; i += list == 1 ? 2 : 1) {
+            wire.len = expanded.len = 0;
+            CHECK_OK(raft_compress(&compressor, &from[i],
+                                   (struct slice){plain.ptr, plain.len},
+                                   &wire));
+            CHECK_OK(raft_expand(&to[i], (struct slice){wire.ptr, wire.len},
+                                 &expanded));
+            CHECK(expanded.len == plain.len &&
+                  memcmp(expanded.ptr, plain.ptr, plain.len) == 0);
+        }
+        if (list == 3)
+            raft_compressor_clear(&compressor);
+    }
+    CHECK_EQ_U64(compressor.computed - before, LISTS + 1);
+    for (size_t i = 0; i < STREAMS; i++) {
+        CHECK(from[i].bytes == sender.bytes);
+        raft_dictionary_clear(&from[i]);
+        raft_dictionary_clear(&to[i]);
+    }
     end();
 }

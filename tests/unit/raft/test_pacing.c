@@ -134,7 +134,23 @@ TEST(pacing, a_resting_consumer_receives_deferred_entries_in_the_normal_time)
     begin_resting();
     now_ms = pacing.sent_ms + pacing_quiet_ms(SERVERS);
     CHECK(!offer(10, 0, 10));
+    pacing.last_command = 11;
     CHECK(offer(11, 0, 11));
+}
+
+TEST(pacing, new_server_lists_do_not_end_the_rest)
+{
+    unsigned sent = 0;
+
+    begin_resting();
+    for (uint64_t end_ms = now_ms + MINUTE_MS; now_ms < end_ms;
+         now_ms += TICK_MS) {
+        if (!offer(pacing.end, 1, pacing.end + 1))
+            continue;
+        sent++;
+        respond(pacing.end, 0);
+    }
+    CHECK_EQ_U64(sent, 12);
 }
 
 TEST(pacing, a_slow_response_ends_the_rest)
