@@ -40,7 +40,8 @@ bool cluster_is_foreign(const struct peers *p, const struct node_id *id)
  * the cluster, because each batch costs every consumer an evaluation and a write of its list. */
 #define BATCH_MEMBERS 16
 #define BATCH_PER_MEMBER_MS UINT64_C(25)
-#define BATCH_MAX_MS 5000
+/* A consumer of 0.8.0 returns the admissions to a member that has sent it none for 20 s. */
+#define BATCH_MAX_MS 15000
 /* No frame is added to a larger backlog, so that the other frames have space. */
 #define BACKLOG_MAX (NODE_BACKLOG_MAX / 4)
 

@@ -414,9 +414,9 @@ uint64_t core_leaf_turn_ms(const struct core *c, const struct core_peer *cp,
                            uint64_t at_ms);
 /* Must this full member keep a link that its own mesh does not want? */
 bool core_leaf_needs_link(const struct core *c, const struct core_conn *conn);
-/* Is this record offered on this link? */
+/* Is this record offered on this link? `is_of_leaf` is core_is_leaf() of its origin. */
 bool core_passes_record(const struct core *c, const struct core_conn *conn,
-                        const struct record_key *key);
+                        const struct record_key *key, bool is_of_leaf);
 /* Append the body of RECORD_LEAVES, and offer each leaf its neighbours' addresses. ERR_NOMEM */
 enum err core_list_leaves(struct core *c, struct buf *body);
 /* In each step: request or cancel the records of all leaves. */

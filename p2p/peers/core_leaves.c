@@ -230,7 +230,7 @@ static bool is_neighbour(const struct core_conn *conn, const struct node_id *id)
 }
 
 bool core_passes_record(const struct core *c, const struct core_conn *conn,
-                        const struct record_key *key)
+                        const struct record_key *key, bool is_of_leaf)
 {
     if (key->kind == RECORD_FLOWS)
         return core_requests_flows(c, conn);
@@ -239,8 +239,7 @@ bool core_passes_record(const struct core *c, const struct core_conn *conn,
         return true;
     if (key->kind == RECORD_LEAVES)
         return (conn->capabilities & NODE_CAP_LEAF_LISTS) != 0;
-    return !core_is_leaf(c, &key->origin) ||
-           node_id_equal(&key->origin, &c->self) ||
+    return !is_of_leaf || node_id_equal(&key->origin, &c->self) ||
            (key->kind == RECORD_ADDRESSES && is_neighbour(conn, &key->origin));
 }
 

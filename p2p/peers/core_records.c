@@ -399,6 +399,7 @@ static void spread_record(struct core *c, const struct record_key *key,
                           const struct core_ask *ask, uint64_t wait_ms)
 {
     uint64_t at_ms = c->offered_ms + BATCH_MS + c->nodes * BATCH_PER_NODE_MS;
+    bool is_of_leaf = core_is_leaf(c, &key->origin);
 
     if (wait_ms > 0 && at_ms < c->now + wait_ms)
         at_ms = c->now + wait_ms;
@@ -407,7 +408,8 @@ static void spread_record(struct core *c, const struct record_key *key,
     LIST_FOREACH (it, tmp, &c->links) {
         struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
 
-        if (!has_records(conn) || !core_passes_record(c, conn, key) ||
+        if (!has_records(conn) ||
+            !core_passes_record(c, conn, key, is_of_leaf) ||
             node_id_equal(&conn->peer->p.id, &key->origin) ||
             (ask != NULL &&
              (was_offered_by(ask, conn->number) ||
@@ -447,7 +449,8 @@ static size_t list_offers(const struct core *c, const struct core_conn *conn,
 
     while ((r = records_next(c->records, &it)) != NULL)
         if (takes_kind(c, r->key.kind) &&
-            core_passes_record(c, conn, &r->key) &&
+            core_passes_record(c, conn, &r->key,
+                               core_is_leaf(c, &r->key.origin)) &&
             (r->key.kind == RECORD_LEAVES ||
              !node_id_equal(&r->key.origin, &conn->peer->p.id)))
             offers[len++] = (struct node_offer){r->key, r->seq};

@@ -52,6 +52,12 @@
 
 #define OWN_MS 5000
 
+/* A node with more connections checks those that are neither control connections nor young only in
+ * every CROWD_ROUNDS-th round. Their timeouts are much longer than that. */
+#define CROWD_CONNS 256
+#define CROWD_ROUNDS 4
+#define CROWD_YOUNG_MS 3000
+
 /* A connection for requests is closed after it has been idle for this long. */
 #define UNUSED_MS 60000
 /* The same for a member without a link. Such a connection needs pings of its own, and one command
@@ -515,8 +521,17 @@ static void send_sample(struct peers *p, struct link *l)
         peers_step(p, &e);
 }
 
+static bool skips_round(const struct peers *p, const struct link *l,
+                        uint64_t now_ms)
+{
+    return p->by_number.len > CROWD_CONNS && !l->is_node &&
+           now_ms - l->up_ms > CROWD_YOUNG_MS &&
+           (l->number + p->rounds) % CROWD_ROUNDS != 0;
+}
+
 static void check_links(struct peers *p, uint64_t now_ms)
 {
+    p->rounds++;
     LIST_FOREACH (it, tmp, &p->links) {
         struct link *l = LIST_ENTRY(it, struct link, node);
 
@@ -525,6 +540,8 @@ static void check_links(struct peers *p, uint64_t now_ms)
                 link_close(l, NODE_CLOSE_BYE, "");
             continue;
         }
+        if (skips_round(p, l, now_ms))
+            continue;
         exempt_if_member(p, l);
         adapt_ping(p, l, now_ms);
         steer_link(p, l);

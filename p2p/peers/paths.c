@@ -10,6 +10,14 @@
 struct path_node {
     uint64_t left_us; /* distance to the target; UINT64_MAX: unknown */
     bool is_done, is_avoided;
+    const struct path_edge *edges; /* a list */
+};
+
+/* One direction of a link. */
+struct path_edge {
+    const struct path_edge *next;
+    size_t to;
+    uint64_t cost_us;
 };
 
 static int compare(const void *id, const void *node)
@@ -40,6 +48,26 @@ static size_t nearest(const struct path_node *at, size_t len)
     return best;
 }
 
+/* `edges` has space for both directions of each link. */
+static void add_edges(const struct topology *t, struct path_node *at,
+                      struct path_edge *edges)
+{
+    for (size_t k = 0; k < t->links_len; k++) {
+        const struct topology_link *l = &t->links[k];
+        size_t ends[] = {index_of(t, &l->from), index_of(t, &l->to)};
+        uint64_t cost_us = HOP_US + (l->rtt_us != 0 ? l->rtt_us : UNKNOWN_US);
+
+        if (l->path == RECORD_PATH_RELAY || ends[0] == SIZE_MAX ||
+            ends[1] == SIZE_MAX)
+            continue;
+        for (size_t i = 0; i < 2; i++) {
+            *edges =
+                (struct path_edge){at[ends[i]].edges, ends[1 - i], cost_us};
+            at[ends[i]].edges = edges++;
+        }
+    }
+}
+
 /* Searches backwards from the target, so that the last step yields the first
  * hop. */
 static bool walk(const struct topology *t, size_t from, size_t to,
@@ -50,23 +78,14 @@ static bool walk(const struct topology *t, size_t from, size_t to,
     at[to].left_us = 0;
     while (i != SIZE_MAX && i != from) {
         at[i].is_done = true;
-        for (size_t k = 0; k < t->links_len; k++) {
-            const struct topology_link *l = &t->links[k];
-            bool is_from = node_id_equal(&l->from, &t->nodes[i].id);
-            size_t other;
-            uint64_t left_us;
+        for (const struct path_edge *e = at[i].edges; e != NULL; e = e->next) {
+            uint64_t left_us = at[i].left_us + e->cost_us;
 
-            if (l->path == RECORD_PATH_RELAY ||
-                (!is_from && !node_id_equal(&l->to, &t->nodes[i].id)))
+            if (left_us >= at[e->to].left_us ||
+                (must_detour && i == to && e->to == from))
                 continue;
-            other = index_of(t, is_from ? &l->to : &l->from);
-            left_us = at[i].left_us + HOP_US +
-                      (l->rtt_us != 0 ? l->rtt_us : UNKNOWN_US);
-            if (other == SIZE_MAX || left_us >= at[other].left_us ||
-                (must_detour && i == to && other == from))
-                continue;
-            at[other].left_us = left_us;
-            if (other == from)
+            at[e->to].left_us = left_us;
+            if (e->to == from)
                 *next = i;
         }
         i = nearest(at, t->nodes_len);
@@ -80,13 +99,19 @@ bool paths_next_hop(const struct topology *t, const struct node_id *from,
 {
     size_t a = index_of(t, from), b = index_of(t, to), next = SIZE_MAX;
     struct path_node *at;
+    struct path_edge *edges;
     bool is_found;
 
     if (a == SIZE_MAX || b == SIZE_MAX || a == b)
         return false;
     at = calloc(t->nodes_len, sizeof *at);
-    if (at == NULL)
+    edges = calloc(2 * t->links_len + 1, sizeof *edges);
+    if (at == NULL || edges == NULL) {
+        free(at);
+        free(edges);
         return false;
+    }
+    add_edges(t, at, edges);
     for (size_t i = 0; i < t->nodes_len; i++)
         at[i].left_us = UINT64_MAX;
     for (size_t i = 0; i < avoid_len; i++) {
@@ -99,5 +124,6 @@ bool paths_next_hop(const struct topology *t, const struct node_id *from,
     if (is_found)
         *out = t->nodes[next].id;
     free(at);
+    free(edges);
     return is_found;
 }

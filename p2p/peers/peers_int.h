@@ -171,6 +171,7 @@ struct peers {
     uint64_t armed_ms; /* what the timer is set to */
     struct timer *measure_timer;
     uint64_t own_ms;
+    uint64_t rounds; /* of peers_measure() */
 
     struct list links;    /* struct link */
     struct map link_of;   /* struct conn *: struct link */

@@ -30,6 +30,8 @@ static const char domain[] = "firn join 1";
 #define BATCH_MS 100
 #define BATCH_MAX_MS 1000
 #define PAUSE_FACTOR 8
+/* Each batch visits every member, so a large cluster waits longer to fill the next one. */
+#define PAUSE_PER_MEMBER_MS 2
 #define BATCH_GUESTS 32
 /* A light consumer needs a few neighbours in case all full members fail. */
 #define HINT_CONSUMERS 8
@@ -415,6 +417,9 @@ static void admit_batch(struct join *j)
         welcome_guest(g, c, hints);
     free(hints);
     pause_ms = PAUSE_FACTOR * (clock_mono_ms() - start_ms);
+    if (list_is_empty(&j->waiting))
+        pause_ms =
+            max_u64(pause_ms, PAUSE_PER_MEMBER_MS * members_len(c->members));
     timer_start(j->batch_timer,
                 min_u64(max_u64(pause_ms, BATCH_MS), BATCH_MAX_MS));
 }
