@@ -18,6 +18,8 @@
 #define QUIET_MAX_MS 30000
 #define SLICE 200 /* versions reviewed per loop iteration */
 #define POLL_MAX_MS 5000
+/* A survey visits every node, and all of them may connect within a minute. */
+#define SURVEY_PER_NODE_MS 2
 /* How long an ephemeral member that has joined waits for the entries of the permanent members. */
 #define NEWCOMER_MS 30000
 
@@ -407,7 +409,10 @@ void copies_reconcile(struct copies *k)
 void copies_note_members(struct copies *k)
 {
     if (catalogue_len(k->cfg.catalogue) > 0)
-        copies_schedule_tick(k, paced_ms(k));
+        copies_schedule_tick(
+            k, max_u64(paced_ms(k),
+                       k->surveyed_ms +
+                           SURVEY_PER_NODE_MS * k->cfg.catalogue->nodes_len));
 }
 
 static void ignore_result(enum err e, void *arg)
@@ -437,6 +442,7 @@ static void on_tick(struct timer *t, void *arg)
     }
     copies_check_full(k);
     survey_nodes(&k->survey);
+    k->surveyed_ms = now;
     if (k->next_pass_ms != 0 && now >= k->next_pass_ms) {
         copies_start_pass(k);
         return;

@@ -67,6 +67,7 @@ struct copies {
     uint64_t pass_ms;         /* the start of the last pass */
     uint64_t complete_ms;     /* the start of the last complete pass */
     /* When another pass and another complete pass must start; 0 if none is needed. */
+    uint64_t surveyed_ms; /* when a tick last surveyed the nodes */
     uint64_t next_pass_ms, next_complete_ms;
     uint64_t fingerprint; /* of the survey at the last complete pass */
     uint64_t quiet_ms;    /* no entry is written before this time */

@@ -28,7 +28,9 @@
 #define REPAIRERS 3    /* about so many holders contact a member in one tick */
 #define TURN_MS UINT64_C(3000) /* see repair_delay_ms() */
 #define RESPONSE_NEWER_MS 2000 /* until a host report has caught up */
-#define TICKS_PER_REFRESH 10   /* of the listener and its address */
+#define CHECK_PER_MEMBER_MS                                                    \
+    4 /* the pause after a check has found every member current */
+#define TICKS_PER_REFRESH 10 /* of the listener and its address */
 
 struct access_peer {
     struct access_report report; /* from its latest response */
@@ -58,6 +60,8 @@ struct cluster_access {
     bool must_lock;           /* see users_lock() */
     struct map peers;         /* node id -> struct access_peer */
     struct access_round repairs;
+    /* While own.digest has this value, the members are next checked at this time. */
+    uint64_t checked_digest, check_ms;
     unsigned ticks;
 };
 
@@ -445,8 +449,11 @@ static void repair_members(struct cluster_access *k)
     size_t holders = 1, place = 0;
     const struct cluster_member *m;
 
-    if (!is_holder(k, &k->node->key.id))
+    if (!is_holder(k, &k->node->key.id) ||
+        (now_ms(k) < k->check_ms && k->checked_digest == k->own.digest))
         return;
+    k->checked_digest = k->own.digest;
+    k->check_ms = now_ms(k);
     for (size_t it = 0; (m = next_member(k, &it)) != NULL;)
         if (member_can_sign(m) && can_exchange(k, &m->id)) {
             holders++;
@@ -455,11 +462,14 @@ static void repair_members(struct cluster_access *k)
     for (size_t it = 0; (m = next_member(k, &it)) != NULL;) {
         struct access_peer *p = map_get(&k->peers, &m->id);
 
+        if (k->check_ms != 0)
+            k->check_ms += CHECK_PER_MEMBER_MS;
         if (!can_exchange(k, &m->id) || cluster_access_is_current(k, &m->id)) {
             if (p != NULL)
                 p->due_ms = p->attempts = 0;
             continue;
         }
+        k->check_ms = 0;
         p = ensure_peer(k, &m->id);
         if (p == NULL)
             continue;

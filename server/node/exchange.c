@@ -46,7 +46,8 @@ struct exchanges {
     void *arg;
     struct list all;
     bool is_closing;
-    bool has_dialled; /* a connection may be open */
+    bool has_dialled;  /* a connection may be open */
+    uint64_t sweep_ms; /* none of them can be unused before this time */
 };
 
 /* ---- members ------------------------------------------------------------*/
@@ -343,13 +344,19 @@ enum err exchange_start(struct exchanges *xs, const struct node_id *to,
 static void close_if_unused(struct conn *c, void *arg)
 {
     struct exchanges *xs = arg;
+    uint64_t left_ms;
 
     if (!conn_was_dialled(c) || strcmp(conn_alpn(c), xs->protocol->alpn) != 0)
         return;
-    if (conn_unused_ms(c) >= max_u64(UNUSED_MS, xs->protocol->idle_ms))
+    left_ms = sub_or_zero(max_u64(UNUSED_MS, xs->protocol->idle_ms),
+                          conn_unused_ms(c));
+    if (left_ms == 0) {
         conn_close(c, 0, "");
-    else
-        xs->has_dialled = true;
+        return;
+    }
+    left_ms += loop_now_ms(xs->node->loop);
+    xs->sweep_ms = xs->has_dialled ? min_u64(xs->sweep_ms, left_ms) : left_ms;
+    xs->has_dialled = true;
 }
 
 void exchanges_tick(struct exchanges *xs)
@@ -372,7 +379,7 @@ void exchanges_tick(struct exchanges *xs)
             end_exchange(x, e);
     }
     /* A light consumer uses the same few members again; p2p/peers closes what stays unused. */
-    if (xs->has_dialled && xs->node->quic != NULL &&
+    if (xs->has_dialled && now >= xs->sweep_ms && xs->node->quic != NULL &&
         !quic_is_behind(xs->node->quic) &&
         !node_is_light(xs->node, &xs->node->key.id)) {
         xs->has_dialled = false;

@@ -593,14 +593,14 @@ static void push_to_members(struct host_reports *k)
             push_if_due(k, ensure_peer(k, &m->id), gap_ms);
 }
 
-/* A restarted consumer reaches the voters before it knows their leader. A push to another voter
+/* A new or restarted consumer reaches the voters before it knows their leader. A push to another voter
  * costs two further handshakes, because the leader then returns the set to the consumer. */
 static bool awaits_leader(const struct host_reports *k)
 {
     const struct node *n = k->node;
     struct consensus_info info;
 
-    if (!k->has_restarted || !node_is_consumer(n, &n->key.id))
+    if (!node_is_consumer(n, &n->key.id))
         return false;
     consensus_get_info(node_kv_consensus(k->kv), &info);
     return !info.has_leader &&

@@ -40,11 +40,27 @@ void rollout_status_clear(struct rollout_status *s)
     memset(s, 0, sizeof *s);
 }
 
+/* The position after all targets whose names do not sort after `name`. */
+static size_t find_position(const struct rollout_status *s, const char *name)
+{
+    size_t low = 0, high = s->len;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (strverscmp(s->targets[middle].name, name) > 0)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
 enum err rollout_status_add(struct rollout_status *s,
                             const struct rollout_target *t)
 {
     enum err e = ARRAY_GROW(s->targets, s->len, s->cap);
-    size_t at = s->len;
+    size_t at = find_position(s, t->name);
     char *labels = NULL;
 
     if (e != ERR_OK ||
@@ -52,8 +68,7 @@ enum err rollout_status_add(struct rollout_status *s,
         free(t->own_reason);
         return ERR_NOMEM;
     }
-    for (; at > 0 && strverscmp(s->targets[at - 1].name, t->name) > 0; at--)
-        s->targets[at] = s->targets[at - 1];
+    memmove(s->targets + at + 1, s->targets + at, (s->len - at) * sizeof *t);
     s->targets[at] = *t;
     s->targets[at].labels = labels;
     s->len++;

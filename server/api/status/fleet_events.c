@@ -16,6 +16,9 @@
 
 /* A flood ends after a second with at most this many changes. */
 #define CALM_PER_S 20
+/* A check visits every member. From this many members on, a change causes a check at most once between
+ * two ticks. */
+#define CROWD_MEMBERS 64
 
 struct rate_limit {
     unsigned changes; /* in this second */
@@ -36,6 +39,7 @@ struct fleet_events {
     bool is_member;      /* this node was on a member list at the last check */
     struct hash cluster; /* of the secret at the last check */
     struct defer check;
+    bool has_checked, is_check_due; /* since the last tick; at the next one */
     struct lost_members *lost;
 };
 
@@ -301,7 +305,13 @@ static void check_full_members(struct fleet_events *f)
 
 static void on_check(struct defer *d)
 {
-    check_members(LIST_ENTRY(d, struct fleet_events, check), false);
+    struct fleet_events *f = LIST_ENTRY(d, struct fleet_events, check);
+
+    if (f->has_checked && f->members.len >= CROWD_MEMBERS)
+        f->is_check_due = true;
+    else
+        check_members(f, false);
+    f->has_checked = true;
 }
 
 void fleet_events_note_members(struct fleet_events *f)
@@ -316,10 +326,12 @@ void fleet_events_tick(struct fleet_events *f)
     for (int type = 0; type < EVENT_TYPE_COUNT; type++)
         end_second(f, (enum event_type)type);
     events_request_view(f->daemon->events);
-    if (f->is_member && !hosts_knows_fleet(f->daemon->hosts))
+    if (f->is_member && !f->is_check_due &&
+        !hosts_knows_fleet(f->daemon->hosts))
         check_full_members(f);
     else
         check_members(f, false);
+    f->has_checked = f->is_check_due = false;
     lost_members_tick(f->lost);
 }
 
