@@ -10,7 +10,7 @@ import { TABLES } from './published.mjs';
  * The medians of one section, and the conditions of their measurement. `programs` is a hash of firnd and firn.
  * @typedef {Record<string, { firn: number, peer?: number }>} Figures
  * @typedef {{ version: string, commit: string, programs: string, machine: string, date: string, pairs: number,
- *   size?: number, hosts?: number, figures: Figures }} Result
+ *   size?: number, hosts?: number, disk?: { mbPerS: number, flushUs: number }, figures: Figures }} Result
  * @typedef {Record<string, Result>} Results by section
  * @typedef {import('./published.mjs').Row} Row
  * @typedef {Row & { values: Figures[string], result: Result }} MeasuredRow
@@ -99,6 +99,20 @@ function renderTable(rows, isHeadline = false) {
   return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
+/** The disk is measured before each section. Returns nothing if no section has recorded it.
+ * @param {Results} results */
+function renderDisk(results) {
+  const disks = Object.values(results).flatMap(({ disk }) => disk ?? []);
+  /** @type {(field: 'mbPerS' | 'flushUs', unit: string) => string} */
+  const summarize = (field, unit) => {
+    const values = disks.map((disk) => disk[field]).sort((a, b) => a - b);
+    const [least, middle, most] = [0, values.length >> 1, -1].map((at) => formatValue(values.at(at), unit));
+    return `${middle} (${least} to ${most})`;
+  };
+  return disks.length === 0 ? '' : `\nBefore each section, the disk wrote and flushed a file of 512 MiB at a median of ${summarize('mbPerS', 'MB/s')}.\n` +
+    `A flushed write of 4 KiB took ${summarize('flushUs', 'µs')}.`;
+}
+
 /** One sentence that names the build and the machine of every section.
  * @param {Results} results */
 function renderOrigins(results) {
@@ -114,7 +128,7 @@ function renderOrigins(results) {
 
 /** @type {(name: string, results: Results) => string} */
 function renderBlock(name, results) {
-  if (name === 'origins') return renderOrigins(results);
+  if (name === 'origins') return renderOrigins(results) + renderDisk(results);
   if (name === 'headlines') return renderTable(measuredRows(ROWS.filter(({ headline }) => headline), results), true);
   const rows = measuredRows(TABLES[name], results);
   const missing = new Set(TABLES[name].map(({ section }) => section).filter((section) => !results[section]));

@@ -1,7 +1,8 @@
 // The machine and the versions of all programs that were measured.
 
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 
@@ -31,6 +32,34 @@ export function describeMachine() {
   const fileSystem = firstLine('findmnt', '-no', 'FSTYPE', '-T', process.env.FIRN_TMP ?? '/tmp');
   return `${availableParallelism()} cores (${cpus()[0].model.replace(/\((R|TM)\)/g, '')}) with ${memory} GiB of memory, ` +
     `${distribution()} and ${fileSystem}`;
+}
+
+/**
+ * The rate at which the disk of `dir` stores a new file of 512 MiB with one flush, and the time of one flushed append of 4 KiB.
+ * @param {string} dir
+ * @returns {{ mbPerS: number, flushUs: number }}
+ */
+export function measureDisk(dir) {
+  const path = join(dir, 'disk-probe');
+  /** @type {(bytes: Buffer, writes: number, flushes: number) => number} */
+  const secondsOf = (bytes, writes, flushes) => {
+    const [fd, start] = [openSync(path, 'wx'), performance.now()];
+    try {
+      for (let i = 1; i <= writes; i++) {
+        writeFileSync(fd, bytes);
+        if (i % (writes / flushes) === 0) fdatasyncSync(fd);
+      }
+      return (performance.now() - start) / 1000;
+    } finally {
+      closeSync(fd);
+      rmSync(path);
+    }
+  };
+  execFileSync('sync');
+  return {
+    flushUs: Math.round(1e6 * secondsOf(randomBytes(4096), 200, 200) / 200),
+    mbPerS: Math.round(2 ** 29 / 1e6 / secondsOf(randomBytes(2 ** 23), 64, 1)),
+  };
 }
 
 export function machine({ build, size, pairs }) {

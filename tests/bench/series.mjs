@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { readResults, recordResults, selectFigures } from './figures.mjs';
-import { describeMachine } from './machine.mjs';
+import { describeMachine, measureDisk } from './machine.mjs';
 import { SECTIONS } from './published.mjs';
 import { note } from './runs.mjs';
 
@@ -78,8 +78,9 @@ async function runSeries(o) {
     }
     const start = performance.now();
     try {
+      const disk = await scoped((scope) => measureDisk(tempDir(scope)));
       const figures = await measureSection(name, o, amounts);
-      recordResults({ [name]: { ...conditions, date: new Date().toISOString().slice(0, 10), figures } });
+      recordResults({ [name]: { ...conditions, disk, date: new Date().toISOString().slice(0, 10), figures } });
       note(`${name} took ${((performance.now() - start) / 60_000).toFixed(1)} minutes`);
     } catch (e) {
       note(`${name} failed: ${e.message}`);

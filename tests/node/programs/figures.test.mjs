@@ -41,6 +41,11 @@ test('the page names a section that comes from another build', () => {
   assert.ok(pageWith({ ...BOOT, commit: '12345678' }).includes('those of `boot` come from Firn 1.2.3 (commit `12345678`)'));
 });
 
+test('the page states the range of the disk during the series', () => {
+  const [, [, page]] = renderFiles({ fleet: { ...FLEET, disk: { mbPerS: 900, flushUs: 80 } }, boot: { ...BOOT, disk: { mbPerS: 300, flushUs: 70 } } });
+  assert.match(page, /\(300 MB\/s to 900 MB\/s\).*\(70 µs to 80 µs\)/s);
+});
+
 test('a section that lacks a published figure is refused', () => {
   assert.deepEqual(selectFigures('boot', { ...BOOT.figures, unpublished: { firn: 1 } }), BOOT.figures);
   for (const reported of [{}, { 'login: seconds': { firn: 10 } }]) assert.throws(() => selectFigures('boot', reported), /did not report/);
