@@ -39,7 +39,6 @@ enum err doc_work_new(struct doc_work **out)
     buf_init(&w->vacancy.after, PLACE_MAX);
     buf_init(&w->bucket.begin, PLACE_MAX);
     buf_init(&w->bucket.end, PLACE_MAX);
-    buf_init(&w->gone, SIZE_MAX);
     ref_log_init(&w->log);
     map_init(&w->fresh, HASH_SIZE, SIZE_MAX);
     *out = w;
@@ -60,7 +59,6 @@ void doc_work_free(struct doc_work *w)
     buf_clear(&w->vacancy.after);
     buf_clear(&w->bucket.begin);
     buf_clear(&w->bucket.end);
-    buf_clear(&w->gone);
     ref_log_clear(&w->log);
     map_clear(&w->fresh);
     free_fills(w->fills);
@@ -119,7 +117,6 @@ static void drop_work(struct db *db)
     reset_work(w);
     free_fills(w->fills);
     w->fills = NULL;
-    buf_clear(&w->gone);
 }
 
 /* ---- steps ---------------------------------------------------------------
@@ -203,10 +200,14 @@ static void step_committed(struct job *j)
 static enum err run_write(struct job *j, struct db *db)
 {
     struct step_op *op = to_step(j);
-    enum err e = op->step(db, op->arg);
+    enum err e;
 
+    buf_init(&op->gone, SIZE_MAX);
+    db->docs->gone = &op->gone;
+    e = op->step(db, op->arg);
     if (e == ERR_OK)
         e = doc_work_end(db);
+    db->docs->gone = NULL;
     if (e != ERR_OK) {
         drop_work(db);
         return e;
@@ -215,9 +216,6 @@ static enum err run_write(struct job *j, struct db *db)
     db->docs->fills = NULL;
     if (db->docs->log.is_touched)
         e = ref_log_is_due(db, &op->is_log_due);
-    buf_clear(&op->gone);
-    op->gone = db->docs->gone;
-    buf_init(&db->docs->gone, SIZE_MAX);
     return e;
 }
 

@@ -122,14 +122,15 @@ struct doc_work {
     struct ref_log log;
     struct map fresh; /* contents put by this step, not named yet */
     struct doc_fill *fills;
-    struct buf gone; /* int64_t: refs_start() of each row added to doc_gone */
+    /* During a step: the refs_start() of each row that it adds to doc_gone. Otherwise NULL. */
+    struct buf *gone;
 };
 
 /* ERR_NOMEM */
 ERR_RESULT enum err doc_work_new(struct doc_work **out);
 void doc_work_free(struct doc_work *w); /* may be NULL */
 
-/* Write what the step has gathered; `fills` and `gone` stay. */
+/* Write what the step has gathered; `fills` stays. */
 ERR_RESULT enum err doc_work_end(struct db *db);
 
 /* ---- entries: doc_put.c -----------------------------------------------------*/

@@ -454,7 +454,8 @@ enum err refs_doubt(struct db *db, const struct hash *h)
 {
     sqlite3_stmt *st = db_stmt(db, DB_GONE_ADD);
     int64_t start = refs_start(h);
-    enum err e = buf_add(&db->docs->gone, &start, sizeof start);
+    struct buf *gone = db->docs->gone;
+    enum err e = gone != NULL ? buf_add(gone, &start, sizeof start) : ERR_OK;
 
     db_bind_hash(st, 1, h);
     return e == ERR_OK ? db_done(db, st) : e;

@@ -124,6 +124,9 @@ static void rows_gone(struct job *j)
     struct store *s = j->store;
     struct blob *b = table_peek(s, &op->hash);
 
+    /* Even without a row, a large collection may have released further files. */
+    if (j->err == ERR_OK && op->had_children)
+        fade_start(s);
     if (j->err != ERR_OK || op->stays) {
         if (b != NULL)
             b->is_leaving = false;
@@ -143,8 +146,6 @@ static void rows_gone(struct job *j)
                    op->name[0] != '\0' ? op->name : NULL);
     if (s->on_deleted != NULL)
         s->on_deleted(&op->hash, s->on_deleted_arg);
-    if (op->had_children)
-        fade_start(s);
     if (op->has_files)
         job_sync(j, unlink_files, files_gone);
     else

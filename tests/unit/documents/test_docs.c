@@ -283,6 +283,31 @@ static bool is_held(struct live_node *n, const struct hash *h)
     return e == ERR_OK;
 }
 
+/* The store asks for the hold of each blob that it tries to remove. */
+struct removal_probe {
+    const struct hash *hash;
+    enum store_hold hold;
+    bool was_asked;
+};
+
+static enum store_hold find_hold(const struct hash *h, void *arg)
+{
+    struct removal_probe *p = arg;
+
+    p->was_asked |= hash_equal(h, p->hash);
+    return p->hold;
+}
+
+static void await_removal_attempt(struct live_node *n, const struct hash *h,
+                                  enum store_hold hold)
+{
+    struct removal_probe p = {h, hold, false};
+
+    store_set_holds(n->store, find_hold, &p);
+    RUN_UNTIL(n->world->loop, p.was_asked && !fade_is_running(n->store));
+    store_set_holds(n->store, NULL, NULL);
+}
+
 TEST(docs, a_replaced_value_stays_for_a_pending_write_of_the_same_bytes)
 {
     struct doc_write copy = {
@@ -301,7 +326,7 @@ TEST(docs, a_replaced_value_stays_for_a_pending_write_of_the_same_bytes)
     slow->writer.is_renewing = true; /* delays its writes */
     doc_write(slow, NULL, &copy, 1, on_err, &a);
     CHECK_OK(put_large(&n, doc, "k", 2, DOC_IF_ANY, &other));
-    RUN_UNTIL(w.loop, !store_is_removal_pending(n.store, &copy.hash));
+    await_removal_attempt(&n, &copy.hash, STORE_UNHELD);
     writer_renewed(slow, NULL);
     RUN_UNTIL(w.loop, a.is_there);
     CHECK_OK(copy.err);
@@ -332,11 +357,6 @@ TEST(docs, a_large_value_goes_with_the_entry_that_named_it)
     world_close(&w);
 }
 
-static enum store_hold hold_unknown(const struct hash *h, void *arg)
-{
-    return STORE_HOLDS_UNKNOWN;
-}
-
 static void count_decision(void *arg)
 {
     ++*(unsigned *)arg;
@@ -355,14 +375,11 @@ TEST(docs, a_replaced_value_is_pending_until_it_is_removed)
     store_on_decided(n.store, count_decision, &decisions);
     doc = live_create(&n, "x").doc;
     CHECK_OK(put_large(&n, doc, "k", 1, DOC_IF_ANY, &busy));
-    store_set_holds(n.store, hold_unknown, NULL);
     CHECK_OK(put_large(&n, doc, "k", 2, DOC_IF_ANY, &second));
-    RUN_UNTIL(w.loop, fade_is_running(n.store));
-    RUN_UNTIL(w.loop, !fade_is_running(n.store));
+    await_removal_attempt(&n, &busy, STORE_HOLDS_UNKNOWN);
     CHECK(is_held(&n, &busy) && store_is_removal_pending(n.store, &busy));
 
     /* A later removal neither waits for the retry of that one, nor ends its state. */
-    store_set_holds(n.store, NULL, NULL);
     decisions = 0;
     CHECK_OK(put_large(&n, doc, "k", 3, DOC_IF_ANY, &third));
     RUN_UNTIL(w.loop, !store_is_removal_pending(n.store, &second));
