@@ -21,8 +21,8 @@ struct loop;
 struct timer;
 
 #define PROCESS_TIMER_MS 100
-#define PROCESS_SEGMENT_BYTES                                                  \
-    (4u << 20)                     /* of the log; three are preallocated */
+/* The size of a log segment; three are preallocated. */
+#define PROCESS_SEGMENT_BYTES (4u << 20)
 #define PROCESS_LOG_ENTRIES_MIN 64 /* retained for members that lag */
 #define PROCESS_NO_MEMORY "the Raft process is out of memory"
 
@@ -120,10 +120,9 @@ struct raft_process {
     struct kv *old;  /* keys to import from an earlier log, or NULL */
     size_t old_next; /* 1 + the next index in `old`; 0: not started */
 
-    struct map pacings;    /* id of a follower -> struct pacing */
-    uint64_t urgent_index; /* of the last entry that concerns all servers */
-    uint64_t
-        command_index; /* of the last command that this leader has appended */
+    struct map pacings;     /* id of a follower -> struct pacing */
+    uint64_t urgent_index;  /* of the last entry that concerns all servers */
+    uint64_t command_index; /* of the leader's last command */
     struct timer *announcement; /* see process_commits.c */
     uint64_t committed_ms;      /* when the leader last applied a command */
 

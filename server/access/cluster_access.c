@@ -28,8 +28,8 @@
 #define REPAIRERS 3    /* about so many holders contact a member in one tick */
 #define TURN_MS UINT64_C(3000) /* see repair_delay_ms() */
 #define RESPONSE_NEWER_MS 2000 /* until a host report has caught up */
-#define CHECK_PER_MEMBER_MS                                                    \
-    4 /* the pause after a check has found every member current */
+/* The pause after a check has found every member current. */
+#define CHECK_PER_MEMBER_MS 4
 #define TICKS_PER_REFRESH 10 /* of the listener and its address */
 
 struct access_peer {

@@ -344,7 +344,7 @@ enum err exchange_start(struct exchanges *xs, const struct node_id *to,
 static void close_if_unused(struct conn *c, void *arg)
 {
     struct exchanges *xs = arg;
-    uint64_t left_ms;
+    uint64_t left_ms, due_ms;
 
     if (!conn_was_dialled(c) || strcmp(conn_alpn(c), xs->protocol->alpn) != 0)
         return;
@@ -354,8 +354,8 @@ static void close_if_unused(struct conn *c, void *arg)
         conn_close(c, 0, "");
         return;
     }
-    left_ms += loop_now_ms(xs->node->loop);
-    xs->sweep_ms = xs->has_dialled ? min_u64(xs->sweep_ms, left_ms) : left_ms;
+    due_ms = loop_now_ms(xs->node->loop) + left_ms;
+    xs->sweep_ms = xs->has_dialled ? min_u64(xs->sweep_ms, due_ms) : due_ms;
     xs->has_dialled = true;
 }
 
