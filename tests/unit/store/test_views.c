@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "store/cache_stats.h"
+#include "store/doc_refs.h"
 #include "store/named/inventory.h"
 #include "store/named/named.h"
 #include "store/named/predecessors.h"
@@ -51,8 +52,11 @@ static int trace_connection(sqlite3 *sql, char **error,
                             trace_statement, NULL);
 }
 
+/* The store gathers removals with a timer, which could change the tables during a comparison. */
 static void await_idle(struct fixture *f)
 {
+    WAIT_UNTIL(f, f->store->jobs == 0);
+    fade_start(f->store);
     WAIT_UNTIL(f, f->store->jobs == 0);
 }
 
