@@ -59,28 +59,33 @@ if(FIRN_PROGRAMS)
   firn_folder(p2p/delta firn_blobs)
   firn_folder(server/origin firn_formats firn_unpack firn_store firn_limits PkgConfig::curl PkgConfig::gnutls
     PkgConfig::jansson)
-  firn_folder(server/kv firn_server_node firn_raft firn_images)
   firn_folder(server/nat firn_server_node firn_server_origin PkgConfig::curl PkgConfig::gnutls
     PkgConfig::ldns PkgConfig::miniupnpc ${wslay_library})
   firn_folder(server/logs firn_server_node)
-  firn_folder(server/nbd firn_server_node firn_images)
   firn_folder(server/services firn_server_node)
-  firn_folder(server/release firn_server_kv PkgConfig::jansson)
-  firn_folder(server/hosts firn_server_release)
-  firn_folder(server/configurations firn_server_hosts)
-  firn_folder(server/rollout firn_server_configurations)
-  firn_folder(server/holds firn_server_rollout)
-  firn_folder(server/import firn_server_kv firn_server_origin PkgConfig::jansson)
   firn_folder(server/http firn_server_node PkgConfig::microhttpd PkgConfig::jansson)
   firn_embed(firn_server_http)
   firn_folder(server/forward firn_server_http firn_server_services)
-  firn_folder(server/access firn_server_http firn_server_release)
   firn_folder(server/uploads firn_store PkgConfig::jansson)
-  firn_folder(server/findings firn_server_access firn_server_holds firn_server_logs firn_server_nbd
+
+  # The fleet, which is built on the core above.
+  firn_folder(server/fleet/kv firn_server_node firn_raft firn_images)
+  firn_folder(server/fleet/release firn_fleet_kv PkgConfig::jansson)
+  firn_folder(server/fleet/hosts firn_fleet_release)
+  firn_folder(server/fleet/configurations firn_fleet_hosts)
+  firn_folder(server/fleet/rollout firn_fleet_configurations)
+  firn_folder(server/fleet/holds firn_fleet_rollout)
+  firn_folder(server/fleet/import firn_fleet_kv firn_server_origin PkgConfig::jansson)
+  firn_folder(server/fleet/nbd firn_server_node firn_images)
+  firn_folder(server/fleet/access firn_server_http firn_fleet_release)
+
+  # These serve both the core and the fleet.
+  firn_folder(server/findings firn_fleet_access firn_fleet_holds firn_server_logs firn_fleet_nbd
     firn_server_services)
   firn_folder(server/api firn_server_findings firn_server_forward firn_server_uploads
-    firn_server_import firn_delta PkgConfig::archive)
-  add_library(firn_daemon STATIC server/check.c server/daemon.c server/replacement.c server/signals.c)
+    firn_fleet_import firn_delta PkgConfig::archive)
+  add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c
+    server/fleet/replacement.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_delta firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
     PkgConfig::jansson PkgConfig::yaml PkgConfig::archive EXCEPT main.c)

@@ -1,9 +1,11 @@
 # firn_folder(p2p/base LIB...): static library firn_base from all .c in the
 # folder and its subfolders, without those that follow EXCEPT. firn_folder(server/api)
-# gives firn_server_api. A folder without sources becomes an interface library.
+# gives firn_server_api, and firn_folder(server/fleet/kv) gives firn_fleet_kv. A folder
+# without sources becomes an interface library.
 function(firn_folder dir)
   cmake_parse_arguments(ARG "" "" "EXCEPT" ${ARGN})
   string(REGEX REPLACE "^p2p/" "" name ${dir})
+  string(REGEX REPLACE "^server/fleet/" "fleet/" name ${name})
   string(REPLACE "/" "_" name firn_${name})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${dir}/*.c)
   foreach(skip ${ARG_EXCEPT})

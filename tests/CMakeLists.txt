@@ -74,7 +74,7 @@ list(TRANSFORM fault_wraps PREPEND "-Wl,--wrap=")
 
 add_library(firn_server ALIAS firn_server_node) # for unit/server
 add_library(firn_release INTERFACE) # for sim/release
-target_link_libraries(firn_release INTERFACE firn_server_configurations firn_cli)
+target_link_libraries(firn_release INTERFACE firn_fleet_configurations firn_cli)
 
 function(firn_test kind folder file)
   get_filename_component(stem ${file} NAME_WE)

@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/rollout/channels.h"
 #include "server/http/call.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
-#include "server/kv/kv.h"
-#include "server/rollout/channels.h"
 
 /* An election or a reconnection takes less, and must not send clients to another node. */
 #define GRACE_S 3

@@ -13,9 +13,9 @@
 #include "base/text.h"
 #include "server/daemon.h"
 #include "server/findings/verdict.h"
+#include "server/fleet/rollout/monitor.h"
+#include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
-#include "server/rollout/monitor.h"
-#include "server/rollout/rollouts.h"
 
 #define LISTED_MAX 100 /* of one code */
 #define NAMES_MAX 4

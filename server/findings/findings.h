@@ -6,8 +6,8 @@
 #include <jansson.h>
 
 #include "server/auth/tokens.h"
-#include "server/configurations/followers.h"
 #include "server/findings/stats.h"
+#include "server/fleet/configurations/followers.h"
 
 /* A notice describes a state that may be intended or temporary. */
 enum severity {

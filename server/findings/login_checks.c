@@ -2,12 +2,12 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "server/access/cluster_access.h"
-#include "server/access/inventory.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
+#include "server/fleet/access/cluster_access.h"
+#include "server/fleet/access/inventory.h"
+#include "server/fleet/release/reports.h"
 #include "server/http/server.h"
-#include "server/release/reports.h"
 
 #define DAY_MS UINT64_C(86400000)
 #define WARNING_MS (14 * DAY_MS)

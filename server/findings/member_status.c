@@ -9,8 +9,8 @@
 #include "images/labels.h"
 #include "images/survey.h"
 #include "server/daemon.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/json.h"
-#include "server/kv/kv.h"
 
 const char *member_state_name(enum member_state s)
 {

@@ -1,4 +1,4 @@
-/* The members as routes and metrics report them: each host of the view (server/hosts/hosts.h), with
+/* The members as routes and metrics report them: each host of the view (server/fleet/hosts/hosts.h), with
  * its drain and its part in Raft.
  *
  * A cluster without a member list consists of this node and the linked nodes that know the secret.
@@ -12,7 +12,7 @@
 
 #include "base/err.h"
 #include "crypto/id.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
 
 struct daemon;
 

@@ -10,10 +10,10 @@
 #include "base/units.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/kv/settings.h"
 #include "server/http/server.h"
-#include "server/kv/kv.h"
-#include "server/kv/settings.h"
 #include "server/logs/own_log.h"
 
 #define MIB (UINT64_C(1) << 20)

@@ -4,12 +4,12 @@
 
 #include "images/copies.h"
 #include "raft/consensus.h"
-#include "server/configurations/configs.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/configurations/configs.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/json.h"
-#include "server/kv/kv.h"
 
 #define NAMED_MAX 3
 #define NO_SITE SIZE_MAX

@@ -8,7 +8,7 @@
 
 #include "images/leases.h"
 #include "server/daemon.h"
-#include "server/kv/kv.h"
+#include "server/fleet/kv/kv.h"
 #include "server/logs/own_log.h"
 
 #define USES_MAX 256 /* each is a series in Prometheus */

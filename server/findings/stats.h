@@ -11,9 +11,9 @@
 #include "relay/relay.h"
 #include "server/findings/member_status.h"
 #include "server/findings/tasks.h"
+#include "server/fleet/nbd/nbd.h"
 #include "server/http/job.h"
 #include "server/logs/shipper.h"
-#include "server/nbd/nbd.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 

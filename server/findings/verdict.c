@@ -5,7 +5,7 @@
 #include "peers/parting.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 
 /* ---- vanished neighbours --------------------------------------------------*/

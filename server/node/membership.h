@@ -72,7 +72,7 @@ const struct cluster_member *node_find_member(const struct node *n,
                                               const struct node_id *id);
 const struct cluster_member *node_next_member(const struct node *n, size_t *it);
 
-/* hosts_name() for the layers below server/hosts. libfirn has no such view, and knows only the names
+/* hosts_name() for the layers below server/fleet/hosts. libfirn has no such view, and knows only the names
  * of its peers. "": unknown. Valid until the next event of the loop. */
 const char *node_name_of(const struct node *n, const struct node_id *id);
 

@@ -210,17 +210,17 @@ struct node_watch {
 #define NODE_CALLS_ALPN "/firn/http/1"
 #define NODE_SERVICES_ALPN "/firn/service/1" /* calls of registered services */
 #define NODE_LOGS_ALPN "/firn/logs/1" /* likewise; see server/logs/exchange.h */
-#define NODE_DRAIN_ALPN                                                        \
-    "/firn/drain/1" /* likewise; see server/holds/drain_wire.h */
-#define NODE_PROGRESS_ALPN "/firn/progress/1" /* likewise; see server/rollout */
-#define NODE_REPORTS_ALPN "/firn/reports/1"   /* likewise; see server/release */
-#define NODE_ACCESS_ALPN "/firn/access/1"     /* likewise; see server/access */
+/* Likewise; their modules are below server/fleet/. */
+#define NODE_DRAIN_ALPN "/firn/drain/1"       /* holds/drain_wire.h */
+#define NODE_PROGRESS_ALPN "/firn/progress/1" /* rollout/ */
+#define NODE_REPORTS_ALPN "/firn/reports/1"   /* release/ */
+#define NODE_ACCESS_ALPN "/firn/access/1"     /* access/ */
 struct node_calls {
     void (*accept)(struct conn *c, void *arg); /* as quic_protocol.accept */
     void *arg;
 };
 
-/* The keys of the cluster (server/kv/kv.h), which only the daemon has. */
+/* The keys of the cluster (server/fleet/kv/kv.h), which only the daemon has. */
 struct node_raft {
     void (*accept)(struct conn *c, void *arg); /* as quic_protocol.accept */
     /* The node belongs to another cluster, or to none, or the list of members is another
@@ -266,7 +266,7 @@ struct node_catalogue {
     void *arg;
 };
 
-/* The view of hosts (server/hosts/hosts.h), which only the daemon has. */
+/* The view of hosts (server/fleet/hosts/hosts.h), which only the daemon has. */
 struct node_hosts {
     const char *(*name)(const struct node_id *id, void *arg); /* may be NULL */
     void *arg;

@@ -1,12 +1,12 @@
-/* links: firn_server_configurations */
+/* links: firn_fleet_configurations */
 /* The keys of configurations and their values: each parser gets the complete input. An accepted
  * value survives being formatted and parsed again. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "fuzz.h"
-#include "server/configurations/report.h"
-#include "server/release/stages.h"
+#include "server/fleet/configurations/report.h"
+#include "server/fleet/release/stages.h"
 
 static struct slice slice_of(const char *text)
 {

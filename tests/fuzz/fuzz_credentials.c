@@ -1,11 +1,11 @@
-/* links: firn_server_access */
+/* links: firn_fleet_access */
 /* The messages of /firn/access/1. A merged set survives its file, its public view has only tokens for
  * metrics, and merging the message again undoes no revocation.
  *
  * Input: a response, which is a report and a set of the cluster with the id 0. */
 #include "fuzz.h"
-#include "server/access/access_report.h"
 #include "server/auth/credentials.h"
+#include "server/fleet/access/access_report.h"
 
 static void check_public_view(const struct credentials *s)
 {

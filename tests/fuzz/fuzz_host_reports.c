@@ -1,11 +1,11 @@
-/* links: firn_server_rollout */
+/* links: firn_fleet_rollout */
 /* A set of host reports, and its values as reports of a target. An accepted set can be forwarded at
  * any later time, and each of its reports can be found and deleted. */
 #include <stdlib.h>
 
 #include "fuzz.h"
-#include "server/release/report_set.h"
-#include "server/rollout/target_report.h"
+#include "server/fleet/release/report_set.h"
+#include "server/fleet/rollout/target_report.h"
 
 #define NOW_MS 100000
 #define LATER_MS 200000

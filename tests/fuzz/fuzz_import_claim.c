@@ -1,9 +1,9 @@
-/* links: firn_server_import */
+/* links: firn_fleet_import */
 /* What other members tell a node about an import. An input is both the value of a lock and the
  * metadata of a version. An ETag or a checksum that the node adopts from it is well-formed. */
 #include "fuzz.h"
-#include "server/import/import_lock.h"
-#include "server/import/import_request.h"
+#include "server/fleet/import/import_lock.h"
+#include "server/fleet/import/import_request.h"
 
 #define URL "https://example.org/disk.raw"
 

@@ -1,10 +1,10 @@
-/* links: firn_server_access */
+/* links: firn_fleet_access */
 /* The requests and responses that list the tokens of a node. A request survives its encoding, and a
  * consumer can add no item that other nodes would accept.
  *
  * Input: a request or a response. */
 #include "fuzz.h"
-#include "server/access/inventory.h"
+#include "server/fleet/access/inventory.h"
 
 static void check_request(const struct inventory_request *r)
 {

@@ -1,9 +1,9 @@
-/* links: firn_server_nbd */
+/* links: firn_fleet_nbd */
 /* What an NBD client sends. The first byte of the input is the size of the pieces in which the
  * rest arrives. The messages do not depend on that size, the parser never needs more than
  * NBD_MESSAGE_MAX bytes, and an accepted request stays inside the export. */
 #include "fuzz.h"
-#include "server/nbd/wire.h"
+#include "server/fleet/nbd/wire.h"
 
 #define EXPORT_SIZE (UINT64_C(1) << 32)
 

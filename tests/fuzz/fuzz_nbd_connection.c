@@ -8,7 +8,7 @@
 #include "base/minmax.h"
 #include "crypto/tree.h"
 #include "real_node.inc.h"
-#include "server/nbd/nbd_int.h"
+#include "server/fleet/nbd/nbd_int.h"
 #include "store/blob.h"
 #include "transfers/pull.h"
 

@@ -26,7 +26,7 @@
 #include "raft/consensus_int.h"
 #include "real_node.inc.h"
 #include "relay/relay.h"
-#include "server/kv/kv.h"
+#include "server/fleet/kv/kv.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 

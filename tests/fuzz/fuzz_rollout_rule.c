@@ -1,11 +1,11 @@
-/* links: firn_server_rollout */
+/* links: firn_fleet_rollout */
 /* The values of the keys of rollouts and labels: each parser gets the complete input. An accepted
  * value survives being written and read again. */
 #include <string.h>
 
 #include "fuzz.h"
+#include "server/fleet/rollout/rule.h"
 #include "server/node/labels.h"
-#include "server/rollout/rule.h"
 
 static void try_rule(struct slice input)
 {

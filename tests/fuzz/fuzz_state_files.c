@@ -13,10 +13,10 @@
 #include "server/api/begun_downloads.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
-#include "server/hosts/presence.h"
-#include "server/kv/shared_settings.h"
+#include "server/fleet/hosts/presence.h"
+#include "server/fleet/kv/shared_settings.h"
+#include "server/fleet/release/report_file.h"
 #include "server/node/audit.h"
-#include "server/release/report_file.h"
 #include "server/services/registry.h"
 
 /* No ticket may expire between two reads. */

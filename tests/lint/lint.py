@@ -5,7 +5,7 @@
 
 Include arrows point down (docs/internals/architecture.md); a foreign library is
 spoken to in its own place only; dangerous calls are not made; what a header
-declares is explained there; only server/hosts merges the state of hosts; the
+declares is explained there; only server/fleet/hosts merges the state of hosts; the
 client discards the error of a request only in a hint; nothing names the machine
 it was written on.
 """
@@ -13,13 +13,27 @@ import os
 import re
 import sys
 
-# module: our modules that it may include besides itself
+
+def fleet(*folders: str) -> set[str]:
+    return {f"server/fleet/{folder}" for folder in folders}
+
+
 LOW = {"base", "crypto"}
 P2P = {*LOW, "formats", "limits", "store", "quic", "discovery", "blobs",
        "gossip", "transfers", "peers/wire", "peers/membership", "peers",
        "documents", "relay", "trust"}
 NODE = {*P2P, "server/config", "server/auth", "server/node"}
+KEYS = {"images", "raft", *fleet("kv")}
+FLEET = KEYS | fleet("release", "hosts", "configurations", "rollout", "holds",
+                     "import", "nbd", "access")
+API = {*NODE, "unpack", "delta", "server/origin", "server/http",
+       "server/services", "server/logs", "server/forward", "server/uploads",
+       "server/findings", "server/daemon.h"}
+DAEMON = {*NODE, "server/nat", "server/http", "server/services", "server/logs",
+          "server/forward", "server/uploads", "server/findings", "server/api",
+          "server/daemon.h"}
 CLI = {*LOW, "formats", "store", "trust", "unpack", "delta"}  # need no node
+# module: our modules that it may include besides itself
 ARROWS: dict[str, set[str]] = {
     "base": set(),
     "formats": {"base"},
@@ -49,41 +63,27 @@ ARROWS: dict[str, set[str]] = {
     "server/origin": {*LOW, "formats", "limits", "store", "unpack"},
     "server/nat": {*NODE, "server/origin"},
     "server/logs": NODE,
-    "server/kv": {*NODE, "images", "raft"},
-    "server/nbd": {*NODE, "images"},
-    "server/import": {*NODE, "images", "raft", "server/kv", "server/origin"},
     "server/services": NODE,
-    "server/release": {*NODE, "images", "raft", "server/kv"},
-    "server/hosts": {*NODE, "images", "server/kv", "server/release"},
-    "server/configurations": {*NODE, "images", "raft", "server/kv",
-                              "server/release", "server/hosts"},
-    "server/holds": {*NODE, "images", "raft", "server/kv", "server/hosts",
-                     "server/configurations",
-                     "server/release", "server/rollout"},
-    "server/rollout": {*NODE, "images", "raft", "server/kv", "server/hosts",
-                       "server/release", "server/configurations"},
     "server/http": NODE,
-    "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/forward": {*NODE, "server/http", "server/services"},
-    "server/access": {*NODE, "server/http", "server/release"},
     "server/uploads": {*LOW, "store"},
-    "server/findings": {*NODE, "images", "raft", "server/kv", "server/http",
-                        "server/nbd", "server/services", "server/logs",
-                        "server/daemon.h", "server/configurations",
-                        "server/holds", "server/hosts",
-                        "server/release", "server/rollout", "server/access"},
-    "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
-                   "server/import", "server/origin", "unpack", "server/nbd",
-                   "server/services", "server/logs", "server/daemon.h",
-                   "server/configurations", "server/forward", "server/uploads",
-                   "server/holds", "server/release", "server/rollout",
-                   "server/access", "server/findings", "server/hosts", "delta"},
-    "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
-               "server/http", "server/daemon.h", "server/api", "server/import",
-               "server/services", "server/logs", "server/configurations",
-               "server/forward", "server/uploads", "server/holds",
-               "server/release", "server/rollout", "server/access",
-               "server/findings", "server/hosts"},
+    "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
+    "server/fleet/kv": {*NODE, "images", "raft"},
+    "server/fleet/nbd": {*NODE, "images"},
+    "server/fleet/import": {*NODE, *KEYS, "server/origin"},
+    "server/fleet/release": {*NODE, *KEYS},
+    "server/fleet/hosts": {*NODE, "images", *fleet("kv", "release")},
+    "server/fleet/configurations": {*NODE, *KEYS, *fleet("release", "hosts")},
+    "server/fleet/rollout": {*NODE, *KEYS,
+                             *fleet("release", "hosts", "configurations")},
+    "server/fleet/holds": {*NODE, *KEYS, *fleet(
+        "release", "hosts", "configurations", "rollout")},
+    "server/fleet/access": {*NODE, "server/http", *fleet("release")},
+    "server/findings": {*NODE, *FLEET - fleet("import"), "server/http",
+                        "server/services", "server/logs", "server/daemon.h"},
+    "server/api": API | FLEET,
+    "server/fleet": {*NODE, *FLEET, "server/daemon.h"},
+    "server": {*DAEMON, *FLEET, "server/fleet"},
     "lib": NODE,
     "cli/util": CLI,
     "cli/client": {*CLI, "cli/util"},
@@ -120,8 +120,9 @@ FOREIGN = [
     ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/|p2p/unpack/|cli/cmd/configs/publish_tar"),
     ("jansson.h",
-     r"server/(kv|release|configurations|rollout|holds|http|import|origin|uploads|api)/"
-     r"|server/findings/|cli/|p2p/images/|p2p/base/json_fields\.h"),
+     r"server/fleet/(kv|release|configurations|rollout|holds|import)/"
+     r"|server/(http|origin|uploads|findings|api)/"
+     r"|cli/|p2p/images/|p2p/base/json_fields\.h"),
     ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),
@@ -129,19 +130,19 @@ FOREIGN = [
     ("curl/", r"cli/|server/(nat|origin)/"),
 ]
 
-# The sources that server/hosts merges: (functions, the other files of server/
+# The sources that server/fleet/hosts merges: (functions, the other files of server/
 # that may use them). A protocol that chooses a peer asks whether links lead to
 # it, and gets its name from the view through node_name_of().
 HOST_SOURCES = [
     (r"node_is_online|node_name_of",
-     r"(node|kv|release|logs|services|forward|access)/"),
+     r"(node|logs|services|forward|fleet/(kv|release|access))/"),
     (r"fleet_view_is_complete|core_is_(reachable|out_of_view)", r"node/"),
     # The choice of voters must not depend on keys, which need voters.
-    (r"record_read_links", r"node/|kv/kv\.c"),
-    (r"label_keys_find", r"kv/labels\."),
-    (r"host_reports_is_disk_full", r"release/reports\."),
+    (r"record_read_links", r"node/|fleet/kv/kv\.c"),
+    (r"label_keys_find", r"fleet/kv/labels\."),
+    (r"host_reports_is_disk_full", r"fleet/release/reports\."),
     (r"presence_(get|is_full|find_\w+)|catalogue_node_(labels|release)|"
-     r"core_tracks_leaves|records_has_leaf|record_has_stall", r"hosts/"),
+     r"core_tracks_leaves|records_has_leaf|record_has_stall", r"fleet/hosts/"),
 ]
 
 # The client's requests all pass these functions.
@@ -261,12 +262,15 @@ class Tree:
 
 
 def module_of(path):
-    """p2p/base/err.h: base. server/kv/kv.c: server/kv. cli/main.c: cli."""
+    """p2p/base/err.h: base. server/fleet/kv/kv.c: server/fleet/kv.
+    cli/main.c: cli."""
     if path in ARROWS:
         return path
     if PEERS_WIRE.match(path):
         return "peers/wire"
     parts = path.removeprefix("p2p/").split("/")[:-1]
+    if "/".join(parts[:3]) in ARROWS:
+        return "/".join(parts[:3])
     nested = "/".join(parts[:2])
     return nested if nested in ARROWS or parts[0] in ("server", "cli") \
         else parts[0]
@@ -360,13 +364,14 @@ def check_calls(tree):
 def check_host_sources(tree):
     for path, text in tree.sources("server"):
         forbidden = "|".join(names for names, where in HOST_SOURCES
-                             if not re.match(f"server/(hosts/|{where})", path))
+                             if not re.match(f"server/(fleet/hosts/|{where})",
+                                             path))
         if not forbidden:
             continue
         for match in re.finditer(rf"\b({forbidden})\b", without_comments(text)):
             tree.problem(path, line_of(text, match.start()),
                          f"{match.group(0)}() is a source of the view of "
-                         "hosts; use server/hosts/hosts.h")
+                         "hosts; use server/fleet/hosts/hosts.h")
 
 
 def client_functions(tree):

@@ -100,13 +100,13 @@ class Lint(unittest.TestCase):
                      "catalogue_node_labels", "fleet_view_is_complete",
                      "record_read_links", "host_reports_is_disk_full"):
             code = f"/* {name}() */\nint a = {name}(id);\n"
-            self.passes({"server/hosts/a.c": code})
+            self.passes({"server/fleet/hosts/a.c": code})
             self.sees({"server/api/a.c": code}, f"a.c:2: {name}() is a source")
 
     def test_a_lower_layer_may_ask_for_links_but_not_for_labels(self):
-        self.passes({"server/kv/a.c": "int a = node_is_online(id);\n"})
-        self.sees({"server/kv/a.c": "fn *a = catalogue_node_labels;\n"},
-                  "use server/hosts/hosts.h")
+        self.passes({"server/fleet/kv/a.c": "int a = node_is_online(id);\n"})
+        self.sees({"server/fleet/kv/a.c": "fn *a = catalogue_node_labels;\n"},
+                  "use server/fleet/hosts/hosts.h")
 
     def test_an_arrow_up(self):
         self.sees({"p2p/base/a.c": '#include "quic/quic.h"\n'},
@@ -122,7 +122,7 @@ class Lint(unittest.TestCase):
 
     def test_lower_folders_of_the_server_may_not_include_the_api(self):
         for folder in ("server/node", "server/http", "server/forward",
-                       "server/uploads", "server/configurations"):
+                       "server/uploads", "server/fleet/configurations"):
             self.sees({f"{folder}/a.c": '#include "server/api/x.h"\n'},
                       f"{folder} may not include server/api")
 

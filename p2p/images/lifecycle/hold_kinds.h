@@ -1,7 +1,7 @@
 /* The kinds of hold: the reasons for which a node keeps content.
  *
  * A new reason needs a row here, and an owner: a table of tags (transfers/hold.h), or a
- * function in server/holds/owners.c. The row says how the hold is stored, what it blocks, how users
+ * function in server/fleet/holds/owners.c. The row says how the hold is stored, what it blocks, how users
  * see and release it, and what a drain does about it.
  *
  * Thread: any; no state. */

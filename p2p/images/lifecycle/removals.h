@@ -2,7 +2,7 @@
  *
  * A node that is cut off deletes a version although it may have missed a promotion. It first writes
  * the entry removal/NAME/VERSION/HASH/, which has all that is needed to add the version again. Only
- * that node acts on the entry; see server/rollout/settlement.h. Meanwhile, the holders keep their replicas,
+ * that node acts on the entry; see server/fleet/rollout/settlement.h. Meanwhile, the holders keep their replicas,
  * because they may have missed the same promotion.
  *
  * Thread: the loop. */

@@ -10,11 +10,11 @@
 
 #include "base/clock.h"
 #include "base/feature_level.h"
-#include "server/access/cluster_access.h"
 #include "server/api/auth/login.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/access/cluster_access.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"

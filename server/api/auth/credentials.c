@@ -7,13 +7,13 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "server/access/cluster_access.h"
-#include "server/access/inventory.h"
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/access/cluster_access.h"
+#include "server/fleet/access/inventory.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"

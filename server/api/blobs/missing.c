@@ -1,7 +1,7 @@
 #include "server/api/blobs/missing.h"
 
 #include "peers/peers.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/node/membership.h"
 

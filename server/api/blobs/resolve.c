@@ -11,7 +11,7 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/name_search.h"

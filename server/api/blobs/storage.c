@@ -6,7 +6,7 @@
 #include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
-#include "server/holds/holds.h"
+#include "server/fleet/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/uploads/resumable.h"

@@ -21,7 +21,7 @@
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/membership.h"

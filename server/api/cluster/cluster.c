@@ -17,11 +17,11 @@
 #include "server/api/share.h"
 #include "server/api/status/node.h"
 #include "server/findings/member_status.h"
-#include "server/holds/loss.h"
+#include "server/fleet/holds/loss.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
 #include "server/node/invitation_addrs.h"
 #include "server/node/provisional.h"
 

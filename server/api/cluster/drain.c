@@ -9,8 +9,8 @@
 #include "server/api/files/holds.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/holds/loss.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/holds/loss.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 

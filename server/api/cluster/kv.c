@@ -17,12 +17,12 @@
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/sse.h"
-#include "server/configurations/record.h"
 #include "server/findings/member_status.h"
+#include "server/fleet/configurations/record.h"
+#include "server/fleet/import/import_lock.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/import/import_lock.h"
-#include "server/kv/kv.h"
 #include "server/node/level.h"
 
 #define TTL_MAX_S ((double)KV_TTL_MAX_MS / 1000)

@@ -8,9 +8,9 @@
 
 #include "base/buf.h"
 #include "raft/kv.h"
+#include "server/fleet/kv/receipts.h"
 #include "server/http/call.h"
 #include "server/http/job.h"
-#include "server/kv/receipts.h"
 
 #define KV_WRITE_MS 10000 /* the timeout of a read or write */
 #define KV_RESERVED_MESSAGE                                                    \

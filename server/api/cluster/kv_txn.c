@@ -12,9 +12,9 @@
 #include "server/api/auth/name_rules.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
 
 /* JSON needs up to six bytes for one byte of a value. */
 #define BODY_MAX (8 * KV_TXN_BYTES_MAX)

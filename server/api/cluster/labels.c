@@ -1,5 +1,5 @@
 /* POST /cluster/members/{id}/labels: changes the key of kv/labels.h. */
-#include "server/kv/labels.h"
+#include "server/fleet/kv/labels.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -8,11 +8,11 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/edit.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/edit.h"
-#include "server/kv/kv.h"
 
 #define LABELS_RULE                                                            \
     "each label must have a key of 1 to 64 bytes without \"=\", and a value "  \

@@ -7,8 +7,8 @@
 #include "peers/peers.h"
 #include "server/api/cluster/nodes.h"
 #include "server/daemon.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/forward/forward_target.h"
-#include "server/hosts/hosts.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 

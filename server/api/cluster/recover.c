@@ -9,10 +9,10 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
 
 #define CANDIDATES_MAX 100
 #define READ_MS 5000

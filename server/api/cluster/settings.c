@@ -10,12 +10,12 @@
 #include "server/api/routes.h"
 #include "server/config/config.h"
 #include "server/findings/member_status.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/kv/settings.h"
+#include "server/fleet/kv/shared_settings.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
-#include "server/kv/settings.h"
-#include "server/kv/shared_settings.h"
 #include "server/node/limits.h"
 
 #define SETTING_TEXT_MAX 65536

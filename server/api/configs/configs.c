@@ -11,13 +11,13 @@
 #include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
-#include "server/configurations/replicas.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/configurations/replicas.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
 
 /* ---- jobs -----------------------------------------------------------------*/
 

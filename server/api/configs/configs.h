@@ -6,9 +6,9 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "server/configurations/followers.h"
+#include "server/fleet/configurations/followers.h"
+#include "server/fleet/kv/receipts.h"
 #include "server/http/call.h"
-#include "server/kv/receipts.h"
 
 struct configuration_job;
 typedef void config_found_fn(struct configuration_job *j,

@@ -8,8 +8,8 @@
 #include "server/api/configs/configs.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
-#include "server/configurations/replicas.h"
 #include "server/daemon.h"
+#include "server/fleet/configurations/replicas.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 

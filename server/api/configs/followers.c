@@ -10,14 +10,14 @@
 #include "server/api/configs/configs.h"
 #include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
-#include "server/configurations/replicas.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/configurations/replicas.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/kv/walk.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
-#include "server/kv/walk.h"
 
 #define PATHS_MAX 32        /* of one node, for one configuration */
 #define SHORT_ERROR_MAX 200 /* bytes */

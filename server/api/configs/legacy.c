@@ -2,7 +2,7 @@
 #include "server/api/configs/legacy.h"
 
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/node/node.h"
 
 bool legacy_has_member_without_stages(const struct daemon *d)

@@ -28,13 +28,13 @@
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/api/uploads/bases.h"
-#include "server/configurations/replicas.h"
-#include "server/configurations/verify.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/configurations/replicas.h"
+#include "server/fleet/configurations/verify.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/rollout/config_status.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/rollout/config_status.h"
 
 #define DEFAULT_WAIT_MS 30000
 /* By then, the holders of a new revision have reported it. */

@@ -7,7 +7,7 @@
 
 #include "base/shell.h"
 #include "server/api/routes.h"
-#include "server/holds/holds.h"
+#include "server/fleet/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 

@@ -9,8 +9,8 @@
 #include "server/api/files/files.h"
 #include "server/api/files/holds.h"
 #include "server/api/files/summarize.h"
-#include "server/configurations/configs.h"
 #include "server/daemon.h"
+#include "server/fleet/configurations/configs.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 

@@ -13,11 +13,11 @@
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/rollout/progress_queries.h"
+#include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/rollout/progress_queries.h"
-#include "server/rollout/rollouts.h"
 
 #define PLACES_MAX 1000
 #define REPLICAS_MAX 1000

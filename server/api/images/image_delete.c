@@ -4,7 +4,7 @@
  *         -> read them again ... -> delete the version
  *
  * This node's own copy of the channels may be outdated. Without a majority, the node therefore
- * records the deletion, and settles it later; see server/rollout/settlement.h. */
+ * records the deletion, and settles it later; see server/fleet/rollout/settlement.h. */
 #include <stdio.h>
 #include <string.h>
 
@@ -18,10 +18,10 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/fleet/rollout/rollouts.h"
+#include "server/fleet/rollout/rules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/rollout/rollouts.h"
-#include "server/rollout/rules.h"
 
 #define SIGN_OPTION " --sign KEYFILE"
 

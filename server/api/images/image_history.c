@@ -13,11 +13,11 @@
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/rollout/histories.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
-#include "server/rollout/histories.h"
 #include "trust/retired.h"
 
 /* In the job, the parameters are above the dashed line and the results below it. */

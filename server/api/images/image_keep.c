@@ -17,12 +17,12 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/findings/member_status.h"
-#include "server/holds/holds.h"
+#include "server/fleet/holds/holds.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/rollout/channels.h"
+#include "server/fleet/rollout/histories.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
-#include "server/rollout/channels.h"
-#include "server/rollout/histories.h"
 
 #define KEEP_MAX 100000
 

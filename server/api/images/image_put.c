@@ -20,11 +20,11 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
+#include "server/fleet/import/image_publish.h"
+#include "server/fleet/rollout/channels.h"
 #include "server/http/body.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/import/image_publish.h"
-#include "server/rollout/channels.h"
 #include "store/eviction.h"
 
 #define TEXT_MAX 1000 /* bytes of a description */

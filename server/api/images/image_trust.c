@@ -10,8 +10,8 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
+#include "server/fleet/import/image_publish.h"
 #include "server/http/reply.h"
-#include "server/import/image_publish.h"
 #include "transfers/transfer_import.h"
 
 /* ---- on the loop: refusals ------------------------------------------------*/

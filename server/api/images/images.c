@@ -19,12 +19,12 @@
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/rollout/channels.h"
+#include "server/fleet/rollout/rollouts.h"
+#include "server/fleet/rollout/rules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/rollout/channels.h"
-#include "server/rollout/rollouts.h"
-#include "server/rollout/rules.h"
 #include "store/store.h"
 
 #define PAGE_BYTES (16u << 20)

@@ -9,9 +9,9 @@
 #include "base/buf.h"
 #include "crypto/hash.h"
 #include "images/catalogue.h"
+#include "server/fleet/kv/receipts.h"
+#include "server/fleet/rollout/channels.h"
 #include "server/http/call.h"
-#include "server/kv/receipts.h"
-#include "server/rollout/channels.h"
 #include "store/store.h"
 
 struct disk;

@@ -1,5 +1,5 @@
 /* The routes of imports from a URL. Once it has started, an import is a transfer. */
-#include "server/import/imports.h"
+#include "server/fleet/import/imports.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,10 +10,10 @@
 #include "server/api/images/images.h"
 #include "server/api/network/transfers.h"
 #include "server/api/routes.h"
+#include "server/fleet/import/import_request.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
-#include "server/import/import_request.h"
 #include "server/origin/oci.h"
 #include "server/origin/origin.h"
 #include "transfers/transfer_import.h"

@@ -10,15 +10,15 @@
 #include "server/api/long_poll.h"
 #include "server/api/rollouts/progress.h"
 #include "server/api/routes.h"
-#include "server/configurations/configs.h"
 #include "server/daemon.h"
+#include "server/fleet/configurations/configs.h"
+#include "server/fleet/kv/edit.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/rollout/rollouts.h"
+#include "server/fleet/rollout/rules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/edit.h"
-#include "server/kv/kv.h"
 #include "server/node/level.h"
-#include "server/rollout/rollouts.h"
-#include "server/rollout/rules.h"
 
 #define DEFAULT_TIMEOUT_MS 1800000
 

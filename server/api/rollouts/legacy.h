@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "server/rollout/rollouts.h"
+#include "server/fleet/rollout/rollouts.h"
 
 /* Append to `list` as rollout_add_warning() does. */
 json_t *legacy_add_warnings(json_t *list, const struct rollouts *r,

@@ -8,16 +8,16 @@
 #include "images/labels.h"
 #include "server/api/rollouts/warnings.h"
 #include "server/daemon.h"
+#include "server/fleet/kv/kv.h"
+#include "server/fleet/release/reports.h"
+#include "server/fleet/rollout/attendance.h"
+#include "server/fleet/rollout/config_status.h"
+#include "server/fleet/rollout/image_status.h"
+#include "server/fleet/rollout/rules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
-#include "server/kv/kv.h"
 #include "server/node/level.h"
-#include "server/release/reports.h"
-#include "server/rollout/attendance.h"
-#include "server/rollout/config_status.h"
-#include "server/rollout/image_status.h"
-#include "server/rollout/rules.h"
 
 static bool is_image(const struct rollout_rule *rule)
 {

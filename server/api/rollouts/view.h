@@ -6,9 +6,9 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "server/fleet/rollout/rule.h"
+#include "server/fleet/rollout/status.h"
 #include "server/http/call.h"
-#include "server/rollout/rule.h"
-#include "server/rollout/status.h"
 
 struct rollout_view {
     /* A configuration has only the name. For an image, the rule is the one that the leader had at

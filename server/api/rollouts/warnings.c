@@ -2,7 +2,7 @@
 
 #include "base/feature_level.h"
 #include "server/api/rollouts/legacy.h"
-#include "server/configurations/report.h"
+#include "server/fleet/configurations/report.h"
 #include "server/http/json.h"
 #include "server/node/level.h"
 

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "server/rollout/rollouts.h"
+#include "server/fleet/rollout/rollouts.h"
 
 /* The field `warnings` of the schema Rollout. NULL: out of memory. */
 json_t *json_rollout_warnings(const struct rollouts *r,

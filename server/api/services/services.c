@@ -13,7 +13,7 @@
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"

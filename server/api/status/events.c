@@ -15,9 +15,9 @@
 #include "server/api/status/event_feed.h"
 #include "server/api/status/sse.h"
 #include "server/findings/tasks.h"
+#include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/rollout/rollouts.h"
 
 #define RETRY_MS 2000 /* client's reconnection delay */
 

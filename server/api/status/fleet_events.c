@@ -8,11 +8,11 @@
 #include "server/api/configs/configs.h"
 #include "server/api/status/events.h"
 #include "server/api/status/lost_members.h"
-#include "server/configurations/replicas.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
+#include "server/fleet/configurations/replicas.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
-#include "server/rollout/rollouts.h"
 
 /* A flood ends after a second with at most this many changes. */
 #define CALM_PER_S 20

@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "crypto/id.h"
 #include "images/image_news.h"
-#include "server/configurations/configs.h"
+#include "server/fleet/configurations/configs.h"
 
 struct daemon;
 struct fleet_events;

@@ -9,8 +9,8 @@
 #include "peers/peers.h"
 #include "raft/consensus.h"
 #include "server/daemon.h"
-#include "server/hosts/hosts.h"
-#include "server/kv/kv.h"
+#include "server/fleet/hosts/hosts.h"
+#include "server/fleet/kv/kv.h"
 #include "server/node/node.h"
 
 #define RECONNECT_MS 2000 /* a member that returns in this time is not lost */

@@ -8,8 +8,8 @@
 
 #include "base/minmax.h"
 #include "cli/cmd/configs/follow_core.h"
-#include "server/configurations/report.h"
-#include "server/release/stages.h"
+#include "server/fleet/configurations/report.h"
+#include "server/fleet/release/stages.h"
 
 #define HOSTS 8
 #define JOBS 4

@@ -11,8 +11,8 @@
 #include "images/lifecycle/hold_kinds.h"
 #include "images/survey.h"
 #include "raft/consensus_int.h"
-#include "server/configurations/replicas.h"
-#include "server/kv/kv.h"
+#include "server/fleet/configurations/replicas.h"
+#include "server/fleet/kv/kv.h"
 #include "until.h"
 
 #define EXCEEDS_ANY_DISK (UINT64_C(1) << 52)
