@@ -6,7 +6,7 @@
  * a node uses it only when members_level() has reached that level.
  * server/node/level.h describes when the level rises; it never falls.
  *
- * To add a level, append it to both lists here and to docs/upgrade.md. A level
+ * To add a level, append it to both lists here and to docs/reference/compatibility.md. A level
  * does not change once it has been released. */
 #pragma once
 
