@@ -1,14 +1,10 @@
-/* GET /metrics in Prometheus' text format, version 0.0.4.
- *
- *     metrics_family(m, "firn_blobs", "gauge", "Blobs in the store.");
- *     metrics_add(m, "{state=\"complete\"} %d", 7);
+/* GET /metrics, and the metrics of the core. fleet_metrics.c has those of the fleet.
  *
  * Names: `firn_`, base units, `_total` for counters; no ids as labels, except those
  * of the metrics.max_peers peers with the most traffic. A family with names as labels has a fixed
  * maximum of samples. The scope metrics:read does not allow a caller to list images, so only
  * firn_image_in_use names any. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -18,22 +14,18 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/buf.h"
 #include "base/clock.h"
 #include "base/disk_monitor.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "documents/documents.h"
 #include "peers/membership/member_traffic.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
+#include "server/api/status/fleet_metrics.h"
+#include "server/api/status/metrics_text.h"
 #include "server/api/status/prometheus.h"
 #include "server/findings/findings.h"
-#include "server/fleet/configurations/followers.h"
-#include "server/fleet/configurations/replicas.h"
-#include "server/fleet/rollout/monitor.h"
-#include "server/fleet/rollout/rollouts.h"
-#include "server/fleet/rollout/rules.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/forward/forward.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -43,9 +35,6 @@
 #include "transfers/transfer_import.h"
 
 #define OFFLINE_MAX 32
-#define STUCK_MAX 32
-#define NAME_SIZE 272                  /* of a name that becomes a label */
-#define LABEL_SIZE (2 * NAME_SIZE - 1) /* of the same name with escapes */
 
 struct metrics_job {
     struct findings findings;
@@ -59,96 +48,14 @@ struct metrics_job {
     uint64_t consumer_refusals[CONSUMER_PROTOCOLS];
     uint64_t member_list_bytes;
     uint64_t failed_import_ms;
-    uint64_t configs, short_configs, config_failures;
-    struct config_follower_counts followers;
-    uint64_t rollouts[ROLLOUT_STATES];
-    char stuck[STUCK_MAX]
-              [2 * IMAGE_NAME_SIZE]; /* these names need no escapes */
-    size_t stuck_len;
     uint64_t own_services, online_services, offline_services;
     uint64_t publishers, refused, refusals_total;
     bool has_unsaved_counters;
+    struct fleet_metrics fleet;
 };
-
-struct metrics {
-    struct buf text;
-    const char *name; /* of the present family */
-    bool failed;      /* out of memory: the text is of no use */
-};
-
-/* ---- families and samples -----------------------------------------------*/
-
-#define TEXT_MAX (4u << 20)
-#define METRICS_LINE_MAX 1024
-
-static void metrics_open(struct metrics *m)
-{
-    *m = (struct metrics){0};
-    buf_init(&m->text, TEXT_MAX);
-}
-
-static void metrics_close(struct metrics *m)
-{
-    buf_clear(&m->text);
-}
-
-/* Begin a family. `name` must stay until the next one. */
-static void metrics_family(struct metrics *m, const char *name,
-                           const char *type, const char *help)
-{
-    m->name = name;
-    if (buf_printf(&m->text, "# HELP %s %s\n# TYPE %s %s\n", name, help, name,
-                   type) != ERR_OK)
-        m->failed = true;
-}
-
-/* A sample: the rest of its line after the family's name. */
-__attribute__((format(printf, 2, 3))) static void
-metrics_add(struct metrics *m, const char *fmt, ...)
-{
-    char line[METRICS_LINE_MAX];
-    va_list args;
-
-    va_start(args, fmt);
-    vsnprintf(line, sizeof line, fmt, args);
-    va_end(args);
-    if (buf_printf(&m->text, "%s%s\n", m->name, line) != ERR_OK)
-        m->failed = true;
-}
-
-static void metrics_gauge(struct metrics *m, const char *name, const char *help,
-                          uint64_t v)
-{
-    metrics_family(m, name, "gauge", help);
-    metrics_add(m, " %" PRIu64, v);
-}
-
-static void metrics_counter(struct metrics *m, const char *name,
-                            const char *help, uint64_t v)
-{
-    metrics_family(m, name, "counter", help);
-    metrics_add(m, " %" PRIu64, v);
-}
-
-/* Returns `out`. One malformed label would make Prometheus reject the whole scrape. */
-static const char *escape_label(const char *name, char out[static LABEL_SIZE])
-{
-    char text[NAME_SIZE], *to = out;
-
-    utf8_copy_text(text, sizeof text, name, strlen(name));
-    for (const char *at = text; *at != '\0'; at++) {
-        if (*at == '"' || *at == '\\')
-            *to++ = '\\';
-        *to++ = *at;
-    }
-    *to = '\0';
-    return out;
-}
 
 /* ---- the modules --------------------------------------------------------*/
 
-/* /metrics in Prometheus' text format. Names: `firn_`, base units, `_total`
- * for what only rises; no ids as labels. */
 static void add_node(struct metrics *m, const struct node *n)
 {
     metrics_family(m, "firn_build_info", "gauge", "Version of firnd.");
@@ -325,31 +232,14 @@ static void add_quic(struct metrics *m, const struct quic_stats *q)
     metrics_add(m, "{kind=\"rejected\"} %" PRIu64, q->disco_rejected);
 }
 
-/* The last of the `len` buckets has no bound. */
-static void add_buckets(struct metrics *m, const double *bounds,
-                        const uint64_t *counts, size_t len, double sum_s)
-{
-    uint64_t sum = 0;
-
-    for (size_t i = 0; i < len; i++) {
-        sum += counts[i];
-        if (i + 1 < len)
-            metrics_add(m, "_bucket{le=\"%g\"} %" PRIu64, bounds[i], sum);
-        else
-            metrics_add(m, "_bucket{le=\"+Inf\"} %" PRIu64, sum);
-    }
-    metrics_add(m, "_sum %.6f", sum_s);
-    metrics_add(m, "_count %" PRIu64, sum);
-}
-
 static void add_durations(struct metrics *m, const struct blobs_stats *b)
 {
     static const double bounds[] = BLOBS_DURATION_BOUNDS;
 
     metrics_family(m, "firn_transfer_duration_seconds", "histogram",
                    "Duration of completed transfers.");
-    add_buckets(m, bounds, b->duration_count, BLOBS_DURATION_BUCKETS,
-                b->duration_sum_s);
+    metrics_add_buckets(m, bounds, b->duration_count, BLOBS_DURATION_BUCKETS,
+                        b->duration_sum_s);
 }
 
 static void add_transfer_bytes(struct metrics *m, const struct blobs_stats *b)
@@ -450,82 +340,6 @@ static void add_limits(struct metrics *m, const struct limits_stats *l)
         "Bytes of blob data transferred while a speed limit applied.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, l->taken[LIMIT_DOWN]);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, l->taken[LIMIT_UP]);
-}
-
-static void add_shortage(struct metrics *m, const struct copies_shortage *s)
-{
-    metrics_gauge(m, "firn_images_unreadable",
-                  "Image versions of which no online node has a replica or a "
-                  "pinned copy.",
-                  s->unreadable);
-    metrics_gauge(m, "firn_images_underreplicated",
-                  "Image versions that have fewer online replicas than their "
-                  "replica policy requires.",
-                  s->underreplicated);
-    metrics_gauge(m, "firn_images_unsatisfiable",
-                  "Image versions whose policy requires more replicas than the "
-                  "nodes can hold.",
-                  s->unsatisfiable);
-    metrics_gauge(m, "firn_image_replicas_missing",
-                  "Replicas that are required but not online, summed over all "
-                  "image versions.",
-                  s->missing);
-}
-
-static void add_images(struct metrics *m, const struct stats_job *s)
-{
-    metrics_gauge(m, "firn_images", "Image versions in the catalogue.",
-                  s->copies.images);
-    metrics_family(m, "firn_image_copies", "gauge",
-                   "Image replicas that this node keeps or is downloading.");
-    metrics_add(m, "{state=\"kept\"} %" PRIu64, s->copies.kept);
-    metrics_add(m, "{state=\"fetching\"} %" PRIu64, s->copies.fetching);
-    metrics_gauge(m, "firn_image_copies_bytes",
-                  "Bytes that the image replicas of this node occupy, without "
-                  "holes.",
-                  s->copies.kept_bytes);
-    add_shortage(m, &s->copies.shortage);
-    metrics_counter(
-        m, "firn_image_reviews_total",
-        "Times that this node has checked the placement of an image version.",
-        s->copies.reviews);
-    metrics_family(
-        m, "firn_image_in_use", "gauge",
-        "1 for each image version that VMs on this node have open "
-        "(open), or have used in the last day without closing it "
-        "(recent). At most 256 versions are listed, open ones first.");
-    for (size_t i = 0; i < s->uses_len; i++)
-        metrics_add(m, "{image=\"%s\",version=\"%s\",state=\"%s\"} 1",
-                    s->uses[i].name, s->uses[i].version,
-                    s->uses[i].is_open ? "open" : "recent");
-    metrics_family(m, "firn_image_reads_total", "counter",
-                   "Reads of a disk image that was requested by name. A miss "
-                   "means that no part of the image was on this node.");
-    metrics_add(m, "{result=\"hit\"} %" PRIu64, s->profiles.hits);
-    metrics_add(m, "{result=\"miss\"} %" PRIu64, s->profiles.misses);
-    metrics_family(m, "firn_image_prefetches_total", "counter",
-                   "Images prefetched because they were predicted to boot next "
-                   "(fetched), and those of them that were later used (used).");
-    metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->profiles.prefetched);
-    metrics_add(m, "{result=\"used\"} %" PRIu64, s->profiles.prefetches_used);
-}
-
-static void add_nbd(struct metrics *m, const struct nbd_stats *s)
-{
-    metrics_gauge(m, "firn_nbd_connections", "Open NBD connections.",
-                  s->connections);
-    metrics_counter(m, "firn_nbd_refused_total",
-                    "NBD connections refused because of nbd.max_connections.",
-                    s->refused);
-    metrics_family(m, "firn_nbd_requests_total", "counter",
-                   "Answered NBD requests, by result.");
-    metrics_add(m, "{result=\"ok\"} %" PRIu64, s->requests);
-    metrics_add(m, "{result=\"error\"} %" PRIu64, s->errors);
-    metrics_counter(m, "firn_nbd_waits_total",
-                    "NBD requests that had to wait for data from peers.",
-                    s->waits);
-    metrics_counter(m, "firn_nbd_read_bytes_total",
-                    "Bytes read by NBD clients, including zeros.", s->bytes);
 }
 
 static void add_log(struct metrics *m, const struct stats_job *s)
@@ -949,62 +763,6 @@ static void add_tasks(struct metrics *m, const struct stats_job *s)
                     s->tasks[i].state.errors);
 }
 
-static void add_beats(struct metrics *m, const struct consensus_beats *b)
-{
-    static const double bounds[] = CONSENSUS_BEAT_BOUNDS;
-
-    metrics_family(m, "firn_raft_round_trip_seconds", "histogram",
-                   "Time that a voter took to respond to a message from this "
-                   "node, while this node is the Raft leader.");
-    add_buckets(m, bounds, b->count, CONSENSUS_BEAT_BUCKETS, b->sum_s);
-}
-
-static void add_by_owner(struct metrics *m, const char *name, const char *help,
-                         uint64_t user, uint64_t own)
-{
-    metrics_family(m, name, "gauge", help);
-    metrics_add(m, "{owner=\"user\"} %" PRIu64, user);
-    metrics_add(m, "{owner=\"firn\"} %" PRIu64, own);
-}
-
-static void add_key_usage(struct metrics *m, const struct kv_quota *user,
-                          const struct kv_quota *own)
-{
-    add_by_owner(m, "firn_keys_stored",
-                 "Consistent keys, by owner. The owner firn has the keys below "
-                 "firn/, such as channels and settings.",
-                 user->keys, own->keys);
-    add_by_owner(m, "firn_keys_limit", "Maximum number of consistent keys.",
-                 user->max_keys, own->max_keys);
-    add_by_owner(m, "firn_keys_stored_bytes",
-                 "Bytes of the consistent keys and their values.", user->bytes,
-                 own->bytes);
-    add_by_owner(m, "firn_keys_limit_bytes",
-                 "Maximum bytes of the consistent keys and their values.",
-                 user->max_bytes, own->max_bytes);
-}
-
-static void metrics_keys(struct metrics *m, const struct stats_job *s)
-{
-    if (s->keys.state == CONSENSUS_NONE)
-        return;
-    metrics_family(m, "firn_keys_ready", "gauge",
-                   "1 if cluster keys can be written, otherwise 0.");
-    metrics_add(m, " %d", s->keys.write == ERR_OK);
-    metrics_gauge(
-        m, "firn_keys_revision",
-        "Revision of the latest key change that this node has applied.",
-        s->keys.revision);
-    metrics_gauge(m, "firn_raft_leader",
-                  "1 if this node is the Raft leader, otherwise 0.", s->leads);
-    metrics_gauge(m, "firn_raft_term",
-                  "Current Raft term, which rises with each election.",
-                  s->keys.term);
-    add_beats(m, &s->keys.beats);
-    if (s->keys.has_usage)
-        add_key_usage(m, &s->keys.user, &s->keys.own);
-}
-
 static void add_by_state(struct metrics *m, const char *name, const char *help,
                          const size_t counts[static MEMBER_STATES])
 {
@@ -1030,14 +788,14 @@ static void metrics_members(struct metrics *m, const struct member_counts *c)
 
 static void add_offline(struct metrics *m, const struct metrics_job *job)
 {
-    char member[LABEL_SIZE];
+    char member[METRICS_LABEL_SIZE];
 
     metrics_family(m, "firn_cluster_member_offline", "gauge",
                    "1 for each offline member that is not ephemeral. At most "
                    "32 members are listed.");
     for (size_t i = 0; i < job->offline_len; i++)
         metrics_add(m, "{member=\"%s\"} 1",
-                    escape_label(job->offline[i], member));
+                    metrics_escape_label(job->offline[i], member));
 }
 
 static void add_consumer_refusals(struct metrics *m,
@@ -1220,29 +978,6 @@ static void add_services(struct metrics *m, const struct metrics_job *job)
                     registry_expire(job->findings.stats.job.daemon->registry));
 }
 
-static void count_configs(struct metrics_job *job)
-{
-    struct daemon *d = job->findings.stats.job.daemon;
-    const struct configuration *c;
-
-    job->config_failures = d->config_failures;
-    if (d->config_followers != NULL)
-        job->followers = config_followers_count(d->config_followers);
-    if (d->config_replicas == NULL)
-        return;
-    config_replicas_survey(d->config_replicas);
-    for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;) {
-        struct config_replica_count count;
-
-        if (c->record.len == 0)
-            continue;
-        count = config_replicas_count(d->config_replicas, c,
-                                      &c->record.at[c->record.current].hash);
-        job->configs++;
-        job->short_configs += count.online < count.wanted;
-    }
-}
-
 static void count_refusals(struct metrics_job *job, struct node *n)
 {
     size_t listed;
@@ -1271,57 +1006,6 @@ static void add_trust(struct metrics *m, const struct metrics_job *job)
                   job->has_unsaved_counters);
 }
 
-static void add_configs(struct metrics *m, const struct metrics_job *job)
-{
-    metrics_gauge(m, "firn_configs", "Configurations of the cluster.",
-                  job->configs);
-    metrics_gauge(
-        m, "firn_configs_underreplicated",
-        "Configurations whose current revision has too few replicas online.",
-        job->short_configs);
-    metrics_counter(m, "firn_config_failures_total",
-                    "Revisions that a follower on this node could not apply.",
-                    job->config_failures);
-    metrics_family(m, "firn_config_followers", "gauge",
-                   "Followers on this node, by their state for the current "
-                   "revision. A pending follower that runs with --once has the "
-                   "state pending_once.");
-    metrics_add(m, "{state=\"applied\"} %" PRIu64, job->followers.applied);
-    metrics_add(m, "{state=\"failed\"} %" PRIu64, job->followers.failed);
-    metrics_add(m, "{state=\"pending\"} %" PRIu64, job->followers.pending);
-    metrics_add(m, "{state=\"pending_once\"} %" PRIu64,
-                job->followers.pending_once);
-}
-
-static void count_rollouts(struct metrics_job *job)
-{
-    const struct rollouts *r = job->findings.stats.job.daemon->rollouts;
-    const struct rollout_summary *s;
-    size_t it = 0;
-
-    while (r != NULL && (s = rollout_monitor_next(r->monitor, &it)) != NULL) {
-        job->rollouts[s->state]++;
-        if (s->is_stuck && job->stuck_len < STUCK_MAX)
-            snprintf(job->stuck[job->stuck_len++], sizeof *job->stuck, "%s%s%s",
-                     s->name, *s->channel != '\0' ? ":" : "", s->channel);
-    }
-}
-
-static void add_rollouts(struct metrics *m, const struct metrics_job *job)
-{
-    metrics_family(m, "firn_rollouts", "gauge",
-                   "Rollouts of images, and of configurations whose stages "
-                   "have not ended, by state.");
-    for (enum rollout_state s = 0; s < ROLLOUT_STATES; s++)
-        metrics_add(m, "{state=\"%s\"} %" PRIu64, rollout_state_name(s),
-                    job->rollouts[s]);
-    metrics_family(m, "firn_rollout_stuck", "gauge",
-                   "1 for each of up to 32 rollouts that have halted, or that "
-                   "an online target cannot complete.");
-    for (size_t i = 0; i < job->stuck_len; i++)
-        metrics_add(m, "{rollout=\"%s\"} 1", job->stuck[i]);
-}
-
 static void add_findings(struct metrics *m, const struct findings *f)
 {
     metrics_family(m, "firn_findings", "gauge",
@@ -1342,8 +1026,7 @@ static void metrics_run(void *arg)
 
     if (n->cluster.now != NULL)
         job->member_list_bytes = member_traffic_bytes(n->cluster.now->members);
-    count_configs(job);
-    count_rollouts(job);
+    fleet_metrics_read(&job->fleet, job->findings.stats.job.daemon);
     count_refusals(job, job->findings.stats.job.node);
     memcpy(job->consumer_refusals,
            job->findings.stats.job.node->cluster.consumers.refusals,
@@ -1365,15 +1048,7 @@ static void metrics_run(void *arg)
 
 static void start_metrics(void *arg)
 {
-    const struct rollouts *r = ((struct http_job *)arg)->daemon->rollouts;
-
-    /* Only the metrics of image rollouts depend on the reports of other hosts. */
-    if (r != NULL && rollout_rules_next(r->rules, &(size_t){0}) == NULL) {
-        rollout_monitor_check_images(r->monitor);
-        metrics_run(arg);
-    } else {
-        findings_refresh(arg, metrics_run);
-    }
+    fleet_metrics_refresh(arg, metrics_run);
 }
 
 static void answered(struct call *c)
@@ -1395,8 +1070,7 @@ static void answered(struct call *c)
                   job->failed_import_ms / 1000);
     add_limits(&m, &s->limits);
     metrics_docs(&m, &s->docs);
-    add_images(&m, s);
-    add_nbd(&m, &s->nbd);
+    fleet_metrics_add_images(&m, s);
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);
     add_offline(&m, job);
@@ -1405,10 +1079,9 @@ static void answered(struct call *c)
                     "consumers or received from them.",
                     job->member_list_bytes);
     add_consumer_refusals(&m, job);
-    metrics_keys(&m, s);
+    fleet_metrics_add_keys(&m, s);
     add_services(&m, job);
-    add_configs(&m, job);
-    add_rollouts(&m, job);
+    fleet_metrics_add_releases(&m, &job->fleet);
     add_trust(&m, job);
     add_findings(&m, &job->findings);
     add_service_calls(&m, c->daemon);

@@ -22,7 +22,8 @@ test('docs/reference/metrics.md lists every metric', { skip }, async (t) => {
     return text.includes('firn_keys_stored');
   });
   const families = [...text.matchAll(/^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$/gm)];
-  const source = readFileSync(inRepository('server/api/status/metrics.c'), 'utf8');
+  const source = ['metrics.c', 'fleet_metrics.c']
+    .map((name) => readFileSync(inRepository(`server/api/status/${name}`), 'utf8')).join('');
   const missing = [...source.matchAll(/"((?:firn|process)_\w+)"/g)].map(([, name]) => name)
     .filter((name) => !families.some((family) => family[1] === name));
   assert.deepEqual(missing, [], 'the node of this test must export every metric');
