@@ -85,7 +85,7 @@ if(FIRN_PROGRAMS)
   firn_folder(server/api firn_server_findings firn_server_forward firn_server_uploads
     firn_fleet_import firn_delta PkgConfig::archive)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c
-    server/fleet/replacement.c)
+    server/fleet/fleet.c server/fleet/image_modules.c server/fleet/replacement.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_delta firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
     PkgConfig::jansson PkgConfig::yaml PkgConfig::archive EXCEPT main.c)

@@ -7,14 +7,8 @@
 #include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/minmax.h"
 #include "base/pages.h"
 #include "base/rng.h"
-#include "images/boot_profiles.h"
-#include "images/copies.h"
-#include "images/holders.h"
-#include "images/leases.h"
-#include "images/overlays.h"
 #include "quic/conn.h"
 #include "quic/endpoint.h"
 #include "server/api/auth/login.h"
@@ -32,23 +26,8 @@
 #include "server/api/watch_status.h"
 #include "server/findings/tasks.h"
 #include "server/fleet/access/cluster_access.h"
-#include "server/fleet/configurations/cleanup.h"
-#include "server/fleet/configurations/followers.h"
-#include "server/fleet/configurations/replicas.h"
-#include "server/fleet/holds/holds.h"
+#include "server/fleet/fleet.h"
 #include "server/fleet/hosts/hosts.h"
-#include "server/fleet/hosts/placement_inputs.h"
-#include "server/fleet/import/imports.h"
-#include "server/fleet/kv/kv.h"
-#include "server/fleet/kv/labels.h"
-#include "server/fleet/kv/member_expiry.h"
-#include "server/fleet/kv/settings.h"
-#include "server/fleet/nbd/nbd.h"
-#include "server/fleet/release/reports.h"
-#include "server/fleet/replacement.h"
-#include "server/fleet/rollout/channels.h"
-#include "server/fleet/rollout/progress_queries.h"
-#include "server/fleet/rollout/rollouts.h"
 #include "server/forward/forward.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -78,8 +57,7 @@
 
 static void tick_logs(struct daemon *d)
 {
-    const struct config *now =
-        d->settings != NULL ? node_settings_now(d->settings) : d->node->config;
+    const struct config *now = fleet_get_settings(d);
 
     own_log_set_limit(d->log, now->log_max_bytes);
     log_exchanges_tick(d->log_exchanges, now->log_held_max_bytes);
@@ -93,6 +71,12 @@ static bool may_skip_tick(const struct daemon *d)
            list_is_empty(&d->long_polls) && events_sinks(d->events) == 0;
 }
 
+static void start_ticks(struct daemon *d, uint64_t period_ms)
+{
+    d->tick_period_ms = period_ms;
+    timer_start_repeat(d->tick, period_ms);
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct daemon *d = arg;
@@ -101,19 +85,8 @@ static void on_tick(struct timer *t, void *arg)
     job_queue_expire(d->jobs);
     long_polls_check(d, false);
     events_check(d->events);
-    if (d->config_followers != NULL)
-        config_followers_tick(d->config_followers, TICK_MS);
     tick_logs(d);
-    if (d->holds != NULL)
-        holds_tick(d->holds);
-    if (d->label_keys != NULL)
-        label_keys_tick(d->label_keys);
-    if (d->access != NULL)
-        cluster_access_tick(d->access);
-    if (d->reports != NULL)
-        host_reports_tick(d->reports);
-    if (d->rollouts != NULL)
-        rollouts_tick(d->rollouts, events_sinks(d->events) > 0);
+    fleet_tick(d, d->tick_period_ms);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)
@@ -136,26 +109,14 @@ static void on_tick(struct timer *t, void *arg)
     hosts_tick(d->hosts);
     cluster_save_deferred(d->node);
     directory_update(d->directory);
-    if (d->config_replicas != NULL) {
-        configs_tick(d->configs);
-        config_replicas_tick(d->config_replicas);
-        config_cleanup_tick(d->config_cleanup);
-    }
-    if (d->expiry != NULL) {
-        member_expiry_tick(
-            d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
-        if (!node_is_consumer(d->node, &d->node->key.id))
-            replacement_tick(d);
-    }
+    fleet_tick_second(d);
     if (d->api != NULL)
         api_sweep(d->api);
     if (may_skip_tick(d)) {
         d->ticks++;
-        if (d->config_followers != NULL)
-            config_followers_tick(d->config_followers, TICK_MS);
-        timer_start_repeat(t, 2 * TICK_MS);
+        start_ticks(d, 2 * TICK_MS);
     } else {
-        timer_start_repeat(t, TICK_MS);
+        start_ticks(d, TICK_MS);
     }
 }
 
@@ -179,11 +140,6 @@ static void publish_task_error(struct daemon *d, const struct diag_error *e)
                                                     .text = e->text});
 }
 
-static enum store_hold find_hold(const struct hash *h, void *arg)
-{
-    return holds_find_strongest(((struct daemon *)arg)->holds, h);
-}
-
 enum err daemon_new(const struct config *config, struct daemon **out,
                     struct errmsg *em)
 {
@@ -196,7 +152,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
     if (e == ERR_OK)
-        store_set_holds(d->node->store, find_hold, d);
+        fleet_init(d);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
     if (e == ERR_OK)
         e = own_log_open(d->node->data_dir, config->log_max_bytes, &d->log);
@@ -246,375 +202,9 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         return e;
     }
     tick_logs(d);
-    timer_start_repeat(d->tick, TICK_MS);
+    start_ticks(d, TICK_MS);
     *out = d;
     return ERR_OK;
-}
-
-/* ---- services -------------------------------------------------------------*/
-
-static void on_overlays_changed(void *arg)
-{
-    struct daemon *d = arg;
-
-    if (d->leases != NULL)
-        leases_note_overlays(d->leases);
-}
-
-static void on_images_changed(void *arg)
-{
-    struct daemon *d = arg;
-
-    if (d->overlays != NULL)
-        overlays_reconcile(d->overlays);
-    if (d->leases != NULL)
-        leases_reconcile(d->leases);
-    if (d->copies != NULL)
-        copies_reconcile(d->copies);
-    if (d->channels != NULL)
-        node_channels_reconcile(d->channels);
-    if (d->rollouts != NULL)
-        rollouts_note_images(d->rollouts);
-    long_polls_notify(d, LONG_POLL_IMAGES);
-}
-
-static void on_image_news(const struct image_news *news, void *arg)
-{
-    struct daemon *d = arg;
-
-    fleet_events_note_image(d->fleet_events, news);
-    if (news->kind == NEWS_IMAGE_DELETED)
-        holds_note_deletion(d->holds);
-}
-
-/* Without a member list, any node that can write to the catalogue counts as a member. */
-static bool is_member(const struct node_id *id, void *arg)
-{
-    const struct node *n = ((struct daemon *)arg)->node;
-
-    return n->cluster.now == NULL || node_is_member(n, id);
-}
-
-static bool is_online(const struct node_id *id, void *arg)
-{
-    return hosts_is_online(((struct daemon *)arg)->hosts, id);
-}
-
-/* A cancelled admission has no date, and counts as the earliest departure. */
-static uint64_t get_departure_ms(const struct node_id *id, void *arg)
-{
-    const struct node *n = ((struct daemon *)arg)->node;
-    const struct members *m;
-
-    if (n->cluster.now == NULL || n->cluster.is_changing)
-        return 0;
-    m = n->cluster.now->members;
-    if (!members_was_removed(m, id) || members_is_ephemeral(m, id) ||
-        !members_has(m, &n->key.id))
-        return 0;
-    return max_u64(members_removed_ms(m, id), 1);
-}
-
-static void raise_doubt(const struct registered_overlay *r, void *arg)
-{
-    struct leases *l = ((struct daemon *)arg)->leases;
-
-    if (l != NULL)
-        leases_raise_doubt(l, r->name, r->version, &r->hash);
-}
-
-/* Other content under the same name would corrupt the disk of an overlay that has no hash. */
-static bool is_version_reserved(const char *name, const char *version,
-                                const struct hash *hash, void *arg)
-{
-    const struct overlays *o = ((struct daemon *)arg)->overlays;
-    const struct overlay_filter f = {
-        .name = name, .version = version, .is_trusted = true};
-    const struct registered_overlay *r;
-
-    for (size_t it = 0; o != NULL && (r = overlays_next(o, &f, &it)) != NULL;)
-        if (r->is_by_name && !hash_equal(&r->hash, hash))
-            return true;
-    return false;
-}
-
-static bool trusts_writers(void *arg)
-{
-    return node_trusts_image_writers(((struct daemon *)arg)->node);
-}
-
-static void get_cluster(struct hash *out, void *arg)
-{
-    node_trust_cluster(((struct daemon *)arg)->node, out);
-}
-
-static enum err accept_statement(const struct statement *s,
-                                 const char *signature, const char *note,
-                                 struct errmsg *em, void *arg)
-{
-    return node_trust_accept(((struct daemon *)arg)->node, s, signature, note,
-                             NULL, em);
-}
-
-static void on_unverified(const struct statement *s, const char *signature,
-                          void *arg)
-{
-    node_trust_note_unverified(((struct daemon *)arg)->node, s, signature);
-}
-
-static bool has_own_overlay(const char *name, const char *version,
-                            const struct hash *hash, void *arg)
-{
-    const struct overlays *o = ((struct daemon *)arg)->overlays;
-    const struct overlay_filter f = {
-        .name = name, .version = version, .hash = hash, .is_own = true};
-
-    return o != NULL && overlays_next(o, &f, &(size_t){0}) != NULL;
-}
-
-static void on_image_refused(enum statement_kind kind, const char *name,
-                             const char *word, const char *reason,
-                             const struct node_id *writer, void *arg)
-{
-    struct node *n = ((struct daemon *)arg)->node;
-
-    if (reason != NULL)
-        node_trust_refuse(n, kind, name, word, reason, writer);
-    else
-        node_trust_withdraw(n, kind, name, word);
-}
-
-static void on_members_changed(void *arg)
-{
-    struct daemon *d = arg;
-
-    if (d->access != NULL)
-        cluster_access_note_members(d->access);
-    if (d->copies != NULL)
-        copies_note_members(d->copies);
-    if (d->leases != NULL)
-        leases_note_members(d->leases);
-    if (d->fleet_events != NULL)
-        fleet_events_note_members(d->fleet_events);
-}
-
-static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
-{
-    for (const struct peers_match *m = at; m < at + len; m++)
-        for (size_t i = 0; i < m->peers_len; i++)
-            copies_note_response(arg, &m->peers[i].id, &m->hash);
-    copies_end_query(arg);
-}
-
-static bool is_other(const struct node_id *id, void *arg)
-{
-    return !node_id_equal(id, &((struct daemon *)arg)->node->key.id);
-}
-
-static bool is_source(const struct node_id *id, void *arg)
-{
-    return is_other(id, arg) && is_online(id, arg);
-}
-
-static size_t list_holders(const struct hash *h, struct node_id *out,
-                           size_t max, void *arg)
-{
-    return image_holders(((struct daemon *)arg)->images, h, is_other, arg, out,
-                         max);
-}
-
-static uint64_t space_needed(const struct hash *h, void *arg)
-{
-    const struct image *im =
-        catalogue_find_hash(((struct daemon *)arg)->images, h);
-
-    if (im == NULL)
-        return 0;
-    return im->allocated > 0 ? im->allocated : 1;
-}
-
-static void find_holders(const struct hash *h, struct lookup_options *out,
-                         void *arg)
-{
-    out->hints_len = image_holders(((struct daemon *)arg)->images, h, is_source,
-                                   arg, out->hints, LOOKUP_HINTS_MAX);
-}
-
-static void find_tag(const char *tag, struct copies_query *q, void *arg)
-{
-    const struct daemon *d = arg;
-    struct peers_search search = {.options.reach = LOOKUP_MEMBERS};
-    struct hold_subject s;
-    const struct image *im = NULL;
-    bool is_fixed;
-
-    if (hold_parse_tag(tag, &s) == HOLD_IMAGE)
-        im = catalogue_find(d->images, s.name, s.version, &is_fixed);
-    if (im != NULL)
-        find_holders(&im->hash, &search.options, arg);
-    if (d->node->peers != NULL)
-        peers_search_name(d->node->peers, tag, &search, COPIES_CONFIRM_MS,
-                          on_tag_found, q);
-    else
-        copies_end_query(q);
-}
-
-/* A node that is stopping confirms no replica. */
-static bool offers_tag(const char *tag, void *arg)
-{
-    const struct copies *k = ((struct daemon *)arg)->copies;
-
-    return k != NULL && copies_offers_tag(k, tag);
-}
-
-static const struct progress_report *
-find_progress(const struct node_id *node, const struct hash *h, void *arg)
-{
-    const struct rollouts *r = ((struct daemon *)arg)->rollouts;
-
-    return r != NULL && r->progress != NULL
-               ? progress_queries_find(r->progress, node, h)
-               : NULL;
-}
-
-/* The modules that keep the disks of VMs readable. */
-static enum err open_disks(struct daemon *d)
-{
-    enum err e =
-        overlays_new(&(struct overlays_config){.loop = d->node->loop,
-                                               .workers = d->node->workers,
-                                               .catalogue = d->images,
-                                               .data_dir = d->node->data_dir,
-                                               .self = d->node->key.id,
-                                               .is_member = is_member,
-                                               .is_online = is_online,
-                                               .may_have_moved = raise_doubt,
-                                               .changed = on_overlays_changed,
-                                               .arg = d},
-                     &d->overlays);
-
-    if (e == ERR_OK)
-        e = leases_new(
-            &(struct leases_config){.loop = d->node->loop,
-                                    .workers = d->node->workers,
-                                    .store = d->node->store,
-                                    .catalogue = d->images,
-                                    .overlays = d->overlays,
-                                    .survey = copies_survey(d->copies),
-                                    .transfers = d->node->transfers,
-                                    .data_dir = d->node->data_dir,
-                                    .self = d->node->key.id,
-                                    .get_departure_ms = get_departure_ms,
-                                    .arg = d},
-            &d->leases);
-    return e;
-}
-
-static enum err open_images(struct daemon *d)
-{
-    struct catalogue_config cfg = {.loop = d->node->loop,
-                                   .docs = d->node->docs,
-                                   .document = NODE_DOC_IMAGES,
-                                   .changed = on_images_changed,
-                                   .news = on_image_news,
-                                   .trusts_writers = trusts_writers,
-                                   .is_reserved = is_version_reserved,
-                                   .has_own_overlay = has_own_overlay,
-                                   .publishers = &d->node->trust.publishers,
-                                   .counters = d->node->trust.counters,
-                                   .get_cluster = get_cluster,
-                                   .accept = accept_statement,
-                                   .unverified = on_unverified,
-                                   .refused = on_image_refused,
-                                   .arg = d};
-    struct copies_config copies = {.loop = d->node->loop,
-                                   .store = d->node->store,
-                                   .transfers = d->node->transfers,
-                                   .self = d->node->key.id,
-                                   .grace_ms = d->node->config->images_grace_ms,
-                                   .cluster = hosts_placement_inputs(d->hosts),
-                                   .find_tag = find_tag,
-                                   .find_progress = find_progress,
-                                   .arg = d};
-    struct boot_profiles_config profiles = {
-        .loop = d->node->loop,
-        .workers = d->node->workers,
-        .data_dir = d->node->data_dir,
-        .prefetches = d->node->config->images_prefetch,
-        .store = d->node->store,
-        .transfers = d->node->transfers};
-    enum err e = catalogue_new(&cfg, &d->images);
-
-    if (e == ERR_OK)
-        d->node->catalogue = (struct node_catalogue){find_holders, list_holders,
-                                                     space_needed, d};
-    profiles.catalogue = copies.catalogue = d->images;
-    copies.labels = d->node->labels.text;
-    if (e == ERR_OK)
-        e = copies_new(&copies, &d->copies);
-    d->node->images = (struct node_images){on_members_changed, d};
-    if (d->node->peers != NULL)
-        peers_filter_tags(d->node->peers, offers_tag, d);
-    if (e == ERR_OK)
-        e = open_disks(d);
-    return e == ERR_OK ? boot_profiles_new(&profiles, &d->profiles) : e;
-}
-
-static void on_configs_changed(void *arg)
-{
-    struct daemon *d = arg;
-
-    if (d->config_replicas != NULL)
-        config_replicas_reconcile(d->config_replicas);
-    if (d->rollouts != NULL)
-        rollouts_note_configs(d->rollouts);
-    long_polls_notify(d, LONG_POLL_CONFIGS);
-}
-
-static void on_config_news(enum config_news news, const char *name,
-                           uint64_t revision, const struct node_id *node,
-                           void *arg)
-{
-    fleet_events_note_config(((struct daemon *)arg)->fleet_events, news, name,
-                             revision, node);
-}
-
-static enum err open_configs(struct daemon *d)
-{
-    struct consensus *consensus = node_kv_consensus(d->kv);
-    enum err e =
-        configs_new(&(struct configs_config){d->node, d->kv, on_configs_changed,
-                                             on_config_news, d},
-                    &d->configs);
-
-    if (e == ERR_OK)
-        e = config_followers_new(
-            &(struct config_followers_config){d->node, d->kv, d->configs,
-                                              d->hosts, d->reports,
-                                              on_config_news, d},
-            &d->config_followers);
-    if (e == ERR_OK)
-        e = config_cleanup_new(d->node, d->hosts, consensus, d->configs,
-                               d->config_followers, &d->config_cleanup);
-    if (e != ERR_OK)
-        return e;
-    return config_replicas_new(
-        &(struct config_replicas_config){d->node, d->hosts, consensus,
-                                         d->configs, copies_survey(d->copies)},
-        &d->config_replicas);
-}
-
-static void on_labels_changed(void *arg)
-{
-    struct daemon *d = arg;
-
-    copies_set_labels(d->copies, d->node->labels.text);
-    node_settings_note_labels(d->settings);
-}
-
-static void on_rollout_news(const struct rollout_news *news, void *arg)
-{
-    fleet_events_note_rollout(((struct daemon *)arg)->fleet_events, news);
 }
 
 enum err daemon_open_services(struct daemon *d, struct errmsg *em)
@@ -625,53 +215,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
         e = iroh_sockets_new(d->node, &d->iroh_sockets, em);
     if (e == ERR_OK)
         e = nat_new(d->node, &d->nat, em);
-    if (e == ERR_OK)
-        e = open_images(d);
-    if (e == ERR_OK && *config_nbd_socket(d->node->config) != '\0')
-        e = nbd_new(d->node,
-                    &(struct disk_modules){d->node->store, d->images, d->leases,
-                                           d->profiles},
-                    &d->nbd, em);
-    if (e == ERR_OK)
-        e = node_kv_new(d->node, &d->kv);
-    if (e == ERR_OK)
-        e = node_settings_new(&(struct node_settings_config){d->node, d->kv,
-                                                             d->copies,
-                                                             d->profiles},
-                              &d->settings);
-    if (e == ERR_OK)
-        e = label_keys_new(
-            &(struct label_keys_config){d->node, d->kv, on_labels_changed, d},
-            &d->label_keys);
-    if (e == ERR_OK)
-        e = node_channels_new(d->node, d->kv, copies_survey(d->copies),
-                              &d->channels);
-    if (e == ERR_OK)
-        e = host_reports_new(d->node, d->kv, &d->reports);
-    if (e == ERR_OK) {
-        hosts_attach(d->hosts, d->images, d->label_keys, d->reports);
-        e = open_configs(d);
-    }
-    if (e == ERR_OK)
-        e = rollouts_new(
-            &(struct rollouts_config){d->node, d->kv, d->images, d->copies,
-                                      d->configs, d->config_followers, d->hosts,
-                                      d->reports, on_rollout_news, d},
-            &d->rollouts);
-    if (e == ERR_OK)
-        e = holds_new(
-            &(struct holds_config){d->node, d->hosts, copies_survey(d->copies),
-                                   d->leases, d->overlays,
-                                   node_kv_consensus(d->kv), d->configs,
-                                   d->config_replicas, d->rollouts},
-            &d->holds);
-    if (e == ERR_OK)
-        e = imports_new(
-            &(struct imports_config){d->node, d->kv, d->images, d->copies},
-            &d->imports);
-    if (e == ERR_OK)
-        e = member_expiry_new(d->node, node_kv_consensus(d->kv), &d->expiry);
-    return e;
+    return e == ERR_OK ? fleet_open(d, em) : e;
 }
 
 /* ---- the HTTP server --------------------------------------------------------*/
@@ -680,7 +224,7 @@ static void on_draining(struct daemon *d)
 {
     watch_status_stop(d);
     events_close(d->events);
-    holds_stop(d->holds);
+    fleet_begin_stop(d);
     long_polls_check(d, true);
     forward_server_close(d->forward_server);
 }
@@ -851,24 +395,9 @@ void daemon_close(struct daemon *d)
 {
     watch_status_stop(d);
     job_queue_close(d->jobs);
-    leases_stop(d->leases);
-    nbd_close(d->nbd);
+    fleet_stop_reads(d);
     long_polls_check(d, true);
     events_close(d->events);
-}
-
-static void close_images(struct daemon *d)
-{
-    leases_free(d->leases);
-    d->leases = NULL; /* the catalogue may still report changes */
-    overlays_free(d->overlays);
-    d->overlays = NULL;
-    boot_profiles_free(d->profiles);
-    copies_free(d->copies);
-    d->copies = NULL; /* members may still query tags */
-    if (d->node != NULL)
-        d->node->catalogue = (struct node_catalogue){0};
-    catalogue_free(d->images);
 }
 
 static void note_tunnelled(struct conn *c, void *has_any)
@@ -920,30 +449,7 @@ void daemon_free(struct daemon *d)
     log_exchanges_close(d->log_exchanges);
     shipper_free(d->shipper);
     log_exchanges_free(d->log_exchanges);
-
-    stop_stage_set("drains");
-    holds_close(d->holds);
-    stop_stage_set("NBD connections");
-    nbd_free(d->nbd);
-    d->nbd = NULL;
-    stop_stage_set("rollouts");
-    host_reports_close(d->reports);
-    rollouts_close(d->rollouts);
-    stop_stage_set("configurations and imports");
-    config_replicas_close(d->config_replicas);
-    config_followers_close(d->config_followers);
-    configs_close(d->configs);
-    imports_free(d->imports);
-    member_expiry_free(d->expiry);
-    node_channels_free(d->channels);
-    d->channels = NULL;
-    hosts_detach(d->hosts);
-    label_keys_free(d->label_keys);
-    node_settings_free(d->settings);
-    stop_stage_set("the Raft process");
-    node_kv_free(d->kv);
-    stop_stage_set("images");
-    close_images(d);
+    fleet_close(d);
 
     /* Deliver the last messages that the HTTP threads posted. */
     if (d->node != NULL)
@@ -968,13 +474,7 @@ void daemon_free(struct daemon *d)
     own_log_close(d->log);
     node_close(d->node);
     resumables_free(d->uploads);
-    holds_free(d->holds);
-    rollouts_free(d->rollouts);
-    config_replicas_free(d->config_replicas);
-    config_cleanup_free(d->config_cleanup);
-    config_followers_free(d->config_followers);
-    configs_free(d->configs);
-    host_reports_free(d->reports);
+    fleet_free(d);
     hosts_free(d->hosts);
     hits_free(d->hits);
     free(d);

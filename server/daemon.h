@@ -1,5 +1,5 @@
-/* The owner of everything that runs in firnd: the node, the services on top of it, the
- * HTTP server, and the timer for their periodic work.
+/* The owner of everything that runs in firnd: the node, the HTTP server, the fleet
+ * (fleet/fleet.h), and the timer for their periodic work.
  *
  *     daemon_new -> daemon_open_services -> daemon_serve -> loop_run
  *                -> daemon_stop -> (loop_run returns) -> daemon_free
@@ -54,6 +54,7 @@ struct daemon {
     struct hash derived[DERIVED_MAX]; /* see image_was_derived() */
     size_t derived_count;
     struct timer *tick;
+    uint64_t tick_period_ms; /* doubled on an idle light consumer */
     unsigned ticks;
     atomic_ullong last_tick_ms; /* monotonic clock */
     /* Six random hex digits; the prefix of ids that are valid in this process only. */
@@ -66,6 +67,8 @@ struct daemon {
     struct tunnels *tunnels;
     struct iroh_sockets *iroh_sockets;
     struct nat *nat;
+
+    /* The fleet; set by fleet_open(), which daemon_open_services() calls. */
     struct catalogue *images;
     struct copies *copies;
     struct boot_profiles *profiles;
@@ -99,7 +102,7 @@ struct daemon {
 ERR_RESULT enum err daemon_new(const struct config *config, struct daemon **out,
                                struct errmsg *em);
 
-/* Start NAT traversal, images, the NBD server and the keys of the cluster. */
+/* Start NAT traversal and the fleet. */
 ERR_RESULT enum err daemon_open_services(struct daemon *d, struct errmsg *em);
 
 /* Start the HTTP server. Errors as for api_new() and api_start(). */
