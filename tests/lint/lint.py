@@ -3,11 +3,11 @@
 
     lint.py [ROOT]      prints what is wrong as FILE:LINE: text; exit 1 then
 
-Include arrows point down (docs/internals/architecture.md); a foreign library is
-spoken to in its own place only; dangerous calls are not made; what a header
-declares is explained there; only server/fleet/hosts merges the state of hosts; the
-client discards the error of a request only in a hint; nothing names the machine
-it was written on.
+Include arrows point down (docs/internals/architecture.md); the core does not
+include the fleet; a foreign library is spoken to in its own place only;
+dangerous calls are not made; what a header declares is explained there; only
+server/fleet/hosts merges the state of hosts; the client discards the error of a
+request only in a hint; nothing names the machine it was written on.
 """
 import os
 import re
@@ -82,7 +82,7 @@ ARROWS: dict[str, set[str]] = {
     "server/findings": {*NODE, *FLEET - fleet("import"), "server/http",
                         "server/services", "server/logs", "server/daemon.h"},
     "server/api": API | FLEET,
-    "server/fleet": {*NODE, *FLEET, "server/daemon.h"},
+    "server/fleet": {*NODE, *FLEET, "server/api", "server/daemon.h"},
     "server": {*DAEMON, *FLEET, "server/fleet"},
     "lib": NODE,
     "cli/util": CLI,
@@ -91,6 +91,19 @@ ARROWS: dict[str, set[str]] = {
                 "cli/util", "cli/client"},
     "cli": {*CLI, "cli/util", "cli/client", "cli/cmd"},
 }
+# The core must be readable without the fleet: (how the paths of the core's
+# files begin, the only headers of the fleet that those files may include).
+CORE: list[tuple[str, set[str]]] = [
+    (r"server/(config|auth|node|http|uploads)/", set()),
+    (r"server/(origin|nat|logs|services|forward)/", set()),
+    (r"server/(check|signals)\.|server/daemon\.h", set()),
+    (r"server/api/(docs|folders)/", set()),
+    (r"server/api/status/metrics", {"server/fleet/hosts/hosts.h"}),
+    (r"server/daemon\.c", {"server/fleet/fleet.h", "server/fleet/hosts/hosts.h",
+                           "server/fleet/access/cluster_access.h"}),
+]
+FLEET_FOLDERS = ("server/fleet/", "p2p/images/", "p2p/raft/")
+
 # The codec of the node protocol is a module without a folder of its own.
 PEERS_WIRE = re.compile(
     r"p2p/peers/(peer_wire|record|peers_limits|stall)\.[ch]$"
@@ -285,6 +298,12 @@ def resolve(tree, name):
     return None
 
 
+def crosses_boundary(path: str, target: str) -> bool:
+    return target.startswith(FLEET_FOLDERS) and any(
+        re.match(begin, path) and target not in allowed
+        for begin, allowed in CORE)
+
+
 def check_ours(tree, path, line, name):
     target = resolve(tree, name)
     if target is None:
@@ -294,7 +313,10 @@ def check_ours(tree, path, line, name):
     here, there = module_of(path), module_of(target)
     if here == there:
         return
-    if there not in ARROWS.get(here, set()):
+    if crosses_boundary(path, target):
+        tree.problem(path, line, f"the core may not include the fleet ({name}); "
+                     "see server/fleet/README.md")
+    elif there not in ARROWS.get(here, set()):
         tree.problem(path, line, f"{here} may not include {there} ({name})")
     elif name.endswith("_int.h"):
         tree.problem(path, line, f"{name} is for its own folder only")

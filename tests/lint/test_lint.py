@@ -126,6 +126,31 @@ class Lint(unittest.TestCase):
             self.sees({f"{folder}/a.c": '#include "server/api/x.h"\n'},
                       f"{folder} may not include server/api")
 
+    def test_the_core_may_not_include_the_fleet(self):
+        core = [f"server/{folder}/a.c" for folder in (
+            "config", "auth", "node", "http", "uploads", "origin", "nat",
+            "logs", "services", "forward", "api/docs", "api/folders")]
+        core += ["server/daemon.h", "server/api/status/metrics.c"]
+        headers = ("server/fleet/fleet.h", "server/fleet/kv/kv.h",
+                   "p2p/images/copies.h", "p2p/raft/consensus.h")
+        for path, header in itertools.product(core, headers):
+            name = header.removeprefix("p2p/")
+            self.sees({header: "#pragma once\n",
+                       path: f'#pragma once\n#include "{name}"\n'},
+                      f"{path}:2: the core may not include the fleet ({name})")
+
+    def test_the_daemon_knows_only_the_interface_of_the_fleet(self):
+        def tree(path, header):
+            name = f"server/fleet/{header}"
+            return {name: "#pragma once\n", path: f'#include "{name}"\n'}
+
+        for header in ("fleet.h", "hosts/hosts.h", "access/cluster_access.h"):
+            self.passes(tree("server/daemon.c", header))
+        for header in ("replacement.h", "hosts/host.h", "kv/kv.h"):
+            self.sees(tree("server/daemon.c", header), "may not include the fleet")
+        self.passes(tree("server/api/cluster/kv.c", "kv/kv.h"))
+        self.sees(tree("server/api/cluster/kv.c", "fleet.h"), "may not include")
+
     def test_nested_layers_point_down(self):
         for layers in (["cli/util/a", "cli/client/a", "cli/cmd/mount/a",
                         "cli/a"],
