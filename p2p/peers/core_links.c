@@ -169,6 +169,8 @@ void core_update_state(struct core *c, struct core_peer *cp)
 {
     enum peer_state old = cp->p.state, state = derive_state(cp);
 
+    if (cp->p.conn != 0 || (state == PEER_CONNECTED && old != state))
+        cp->p.is_error_current = false;
     if (state != old) {
         cp->p.state = state;
         cp->p.since_ms = c->wall;
@@ -193,6 +195,7 @@ void core_set_error(struct core_peer *cp, enum err e, const char *text)
     if (text == NULL || text[0] == '\0')
         text = err_text(e);
     cp->p.last_err = e;
+    cp->p.is_error_current = true;
     snprintf(cp->p.last_error, sizeof cp->p.last_error, "%s", text);
 }
 
@@ -204,6 +207,7 @@ void core_forget_refusal(struct core_peer *cp)
         return;
     cp->p.last_err = ERR_OK;
     cp->p.last_error[0] = '\0';
+    cp->p.is_error_current = false;
 }
 
 /* ---- closing ------------------------------------------------------------*/

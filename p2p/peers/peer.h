@@ -134,6 +134,8 @@ struct peer {
     uint64_t next_dial_ms; /* core's time; 0: none planned */
     enum err last_err;
     char last_error[256]; /* for people; "" none */
+    /* No control connection has outlived that error, so it explains the present state. */
+    bool is_error_current;
     struct peer_quality quality;
     struct peer_clones clones;
 

@@ -103,7 +103,8 @@ static void log_state(const struct peers *p, const struct peer *peer)
         log_info(LOG_PEERS, "peer %s: connected", id);
     else if (peer->failures <= 1 || log_enabled(LOG_DEBUG))
         log_info(LOG_PEERS, "peer %s: %s%s%s", id, peer_state_name(peer->state),
-                 peer->last_error[0] != '\0' ? ": " : "", peer->last_error);
+                 peer->is_error_current ? ": " : "",
+                 peer->is_error_current ? peer->last_error : "");
 }
 
 static void log_clones(const struct peer *peer)

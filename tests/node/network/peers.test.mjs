@@ -167,6 +167,23 @@ test('banned: cut off and kept away, also after a restart', async (t) => {
   assert.ok(await isConnected(a, b));
 });
 
+test('the log does not give an earlier error as the reason for a disconnection', async (t) => {
+  const [a, b] = await named(t, ['alpha', 'beta'], { args: ['--log.level=info'] });
+  const states = async () => (await a.api('GET', '/logs?limit=1000')).items
+    .flatMap((line) => /^peer \w+: (.*)/.exec(line.text)?.[1] ?? []);
+  await connect(a, b);
+  await b.api('POST', '/p2p/stop');
+  await until('alpha has logged the reason', async () => /^disconnected: ./.test((await states()).at(-1)));
+
+  await b.api('POST', '/p2p/start');
+  await connect(a, b);
+  await until('alpha has logged the connection', async () => (await states()).at(-1) === 'connected');
+  await a.api('POST', '/p2p/stop');
+  await until('alpha has logged its own stop', async () => (await states()).at(-1) !== 'connected');
+  assert.equal((await states()).at(-1), 'disconnected');
+  assert.notEqual((await peer(a, b)).last_error, null);
+});
+
 test('deleted: disconnected and forgotten', async (t) => {
   const [a, b] = await Promise.all([1, 2].map(() =>
     Firnd.start(t, { args: ['--peers.reconnect=false'] })));
