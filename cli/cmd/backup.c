@@ -40,7 +40,9 @@ static enum err ask_data_dir(struct cli *c, json_t **node, const char **out,
     if (**out != '/') {
         err_set(em,
                 "the node reports its data directory as \"%s\"; give the "
-                "complete path with --data-dir",
+                "complete path with --data-dir. Such a backup can lack the "
+                "latest writes to a cluster's keys. To include them, restart "
+                "the node with an absolute data_dir",
                 *out);
         return ERR_INVALID;
     }
