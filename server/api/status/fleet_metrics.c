@@ -114,7 +114,8 @@ static void add_images(struct metrics *m, const struct stats_job *s)
                     s->uses[i].is_open ? "open" : "recent");
     metrics_family(m, "firn_image_reads_total", "counter",
                    "Reads of a disk image that was requested by name. A miss "
-                   "means that no part of the image was on this node.");
+                   "means that no part of the image was on this node. A "
+                   "download without a range counts only as a miss.");
     metrics_add(m, "{result=\"hit\"} %" PRIu64, s->profiles.hits);
     metrics_add(m, "{result=\"miss\"} %" PRIu64, s->profiles.misses);
     metrics_family(m, "firn_image_prefetches_total", "counter",
@@ -234,7 +235,8 @@ static void add_rollouts(struct metrics *m, const struct fleet_metrics *f)
 {
     metrics_family(m, "firn_rollouts", "gauge",
                    "Rollouts of images, and of configurations whose stages "
-                   "have not ended, by state.");
+                   "have not ended, by state. An idle rollout has no version "
+                   "or no target, and a halted one counts as failed.");
     for (enum rollout_state s = 0; s < ROLLOUT_STATES; s++)
         metrics_add(m, "{state=\"%s\"} %" PRIu64, rollout_state_name(s),
                     f->rollouts[s]);
