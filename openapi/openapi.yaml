@@ -5034,7 +5034,7 @@ paths:
                     addresses:
                       - {addr: "192.0.2.7:8421", source: manual, last_ok: "2026-11-20T10:11:12.345Z"}
                       - {addr: "[2001:db8::7]:8421", source: mdns, last_ok: null}
-                    path: {kind: ipv4, addr: "192.0.2.7:8421", why: "it answered first of 2 known addresses"}
+                    path: {kind: ipv4, addr: "192.0.2.7:8421", why: "of the peer's 2 known addresses, this one responded first on the best network that works"}
                     rtt_ms: 0.42
                     rtt_var_ms: 0.11
                     loss: 0
@@ -5121,7 +5121,7 @@ paths:
                 addresses:
                   - {addr: "192.0.2.7:8421", source: manual, last_ok: "2026-11-20T10:11:12.345Z"}
                   - {addr: "[2001:db8::7]:8421", source: mdns, last_ok: null}
-                path: {kind: ipv4, addr: "192.0.2.7:8421", why: "it answered first of 2 known addresses"}
+                path: {kind: ipv4, addr: "192.0.2.7:8421", why: "of the peer's 2 known addresses, this one responded first on the best network that works"}
                 rtt_ms: 0.42
                 rtt_var_ms: 0.11
                 loss: 0
@@ -8886,6 +8886,7 @@ components:
         addr: {$ref: "#/components/schemas/Address"}
         source: {$ref: "#/components/schemas/PeerSource"}
         last_ok: {type: [string, "null"], format: date-time, description: Time of the last successful connection to this address.}
+    # PeerDetail repeats these fields, so add a field to both.
     Peer:
       type: object
       required: [id, name, agent, kind, version, state, since, uptime_s, pinned, banned, member, addresses, path, rtt_ms, rtt_var_ms, loss, rx_bps, tx_bps, score, reputation, reconnects, last_error, discovered_by]
