@@ -143,9 +143,9 @@ FOREIGN = [
     ("curl/", r"cli/|server/(nat|origin)/"),
 ]
 
-# The sources that server/fleet/hosts merges: (functions, the other files of server/
-# that may use them). A protocol that chooses a peer asks whether links lead to
-# it, and gets its name from the view through node_name_of().
+# The sources that server/fleet/hosts merges: (functions, the other files of
+# server/ that may use them). A protocol that chooses a peer asks whether links
+# lead to it, and gets its name from the view through node_name_of().
 HOST_SOURCES = [
     (r"node_is_online|node_name_of",
      r"(node|logs|services|forward|fleet/(kv|release|access))/"),
@@ -314,8 +314,8 @@ def check_ours(tree, path, line, name):
     if here == there:
         return
     if crosses_boundary(path, target):
-        tree.problem(path, line, f"the core may not include the fleet ({name}); "
-                     "see server/fleet/README.md")
+        tree.problem(path, line, "the core may not include the fleet "
+                     f"({name}); see server/fleet/README.md")
     elif there not in ARROWS.get(here, set()):
         tree.problem(path, line, f"{here} may not include {there} ({name})")
     elif name.endswith("_int.h"):

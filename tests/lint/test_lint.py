@@ -147,7 +147,8 @@ class Lint(unittest.TestCase):
         for header in ("fleet.h", "hosts/hosts.h", "access/cluster_access.h"):
             self.passes(tree("server/daemon.c", header))
         for header in ("replacement.h", "hosts/host.h", "kv/kv.h"):
-            self.sees(tree("server/daemon.c", header), "may not include the fleet")
+            self.sees(tree("server/daemon.c", header),
+                      "may not include the fleet")
         self.passes(tree("server/api/cluster/kv.c", "kv/kv.h"))
         self.sees(tree("server/api/cluster/kv.c", "fleet.h"), "may not include")
 
