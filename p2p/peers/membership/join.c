@@ -409,6 +409,7 @@ static void admit_batch(struct join *j)
         j->cfg.publish(j->cfg.arg);
     if (list_is_empty(&admitted))
         return;
+    assert(c != NULL); /* check_guest() refuses all guests without a cluster */
     j->is_pausing = true;
     hints = calloc(1, sizeof *hints);
     if (hints != NULL)
