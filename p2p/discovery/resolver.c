@@ -257,11 +257,16 @@ static enum err make_channel(struct resolver *r)
         .sock_state_cb = on_socket,
         .sock_state_cb_data = r,
     };
-    int rc =
-        ares_init_options(&r->channel, &options,
-                          ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES |
-                              ARES_OPT_EDNSPSZ | ARES_OPT_SOCK_STATE_CB);
+    int mask = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES |
+               ARES_OPT_EDNSPSZ | ARES_OPT_SOCK_STATE_CB;
+    int rc;
 
+#ifdef ARES_OPT_QUERY_CACHE
+    /* The default cache keeps an empty response regardless of its TTL, and so hides a name's new
+     * address. `qcache_max_ttl` is 0, which disables that cache. */
+    mask |= ARES_OPT_QUERY_CACHE;
+#endif
+    rc = ares_init_options(&r->channel, &options, mask);
     if (rc != ARES_SUCCESS) {
         r->channel = NULL;
         return err_from_ares(rc);

@@ -344,8 +344,7 @@ TEST(static_source, an_extra_lookup_that_fails_is_not_a_fault)
     asked = dns.asked;
     dns.rules = none;
     discovery_resolve(w.d, &w.last.node.id);
-    /* c-ares 1.31 and later repeat only the query for A, and cache the empty response for AAAA. */
-    WATCH_UNTIL(&w, dns.asked > asked);
+    WATCH_UNTIL(&w, dns.asked >= asked + 2); /* A and AAAA */
     dns.rules = hub_moved;
     discovery_set_looking(w.d, true);
     await_move(&w);
