@@ -382,7 +382,7 @@ test('a name that cannot be looked up leaves a node that says so',
     });
   });
 
-test('a large file takes little memory', { timeout: 600_000 }, async (t) => {
+test('a large file takes little memory', { timeout: 600_000, skip: isSanitized() && 'a sanitizer needs memory too' }, async (t) => {
   const path = writeRandom(join(tempDir(t), 'content'), BIG);
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const before = [a, b].map((n) => {
