@@ -4,7 +4,8 @@
  *                -> fleet_close -> (node_close) -> fleet_free
  *
  * The modules are members of struct daemon, where the handlers find them. A daemon also runs without
- * fleet_open(), and the other functions accept that. Those that stop may follow any failed step.
+ * fleet_open(), and the other functions accept that. The functions that stop the fleet may follow any
+ * failed step.
  *
  * Thread: the loop. */
 #pragma once
