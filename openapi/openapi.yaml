@@ -5034,7 +5034,7 @@ paths:
                     addresses:
                       - {addr: "192.0.2.7:8421", source: manual, last_ok: "2026-11-20T10:11:12.345Z"}
                       - {addr: "[2001:db8::7]:8421", source: mdns, last_ok: null}
-                    path: {kind: ipv4, addr: "192.0.2.7:8421", why: "of the peer's 2 known addresses, this one responded first on the best network that works"}
+                    path: {kind: ipv4, addr: "192.0.2.7:8421", why: "of the addresses that were dialled, this one responded first on the best network that works"}
                     rtt_ms: 0.42
                     rtt_var_ms: 0.11
                     loss: 0
@@ -5121,7 +5121,7 @@ paths:
                 addresses:
                   - {addr: "192.0.2.7:8421", source: manual, last_ok: "2026-11-20T10:11:12.345Z"}
                   - {addr: "[2001:db8::7]:8421", source: mdns, last_ok: null}
-                path: {kind: ipv4, addr: "192.0.2.7:8421", why: "of the peer's 2 known addresses, this one responded first on the best network that works"}
+                path: {kind: ipv4, addr: "192.0.2.7:8421", why: "of the addresses that were dialled, this one responded first on the best network that works"}
                 rtt_ms: 0.42
                 rtt_var_ms: 0.11
                 loss: 0

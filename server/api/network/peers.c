@@ -284,9 +284,9 @@ static json_t *path_reason(const struct peer *p)
         return json_string("the peer opened the connection from this address");
     if (p->addrs_len <= 1)
         return json_string("this is the peer's only known address");
-    return json_sprintf("of the peer's %zu known addresses, this one responded "
-                        "first on the best network that works",
-                        p->addrs_len);
+    /* `addrs` also has the addresses that the node has learnt since it dialled. */
+    return json_string("of the addresses that were dialled, this one responded "
+                       "first on the best network that works");
 }
 
 const char *peer_error_code(const struct peer *p)

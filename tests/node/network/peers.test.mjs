@@ -55,6 +55,15 @@ async function pages(node, query, limit) {
   return items;
 }
 
+test('the reason for a path does not count addresses that were not dialled', async (t) => {
+  const [a, b] = await named(t, ['alpha', 'beta']);
+  await add(a, { address: b.peer });
+  await add(a, { address: `${b.id}@127.0.0.1:9` });
+  const { addresses, path } = await peer(a, b);
+  assert.equal(addresses.length, 2);
+  assert.match(path.why, /^of the addresses that were dialled, /);
+});
+
 test('a handshake, then both know each other', async (t) => {
   const [a, b] = await named(t, ['alpha', 'beta']);
   const { status, body } = await add(a, { address: b.peer });
