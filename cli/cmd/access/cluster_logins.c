@@ -90,6 +90,9 @@ void cluster_logins_note_urls(const struct cli *c, const json_t *reply)
     cli_note(c, "The token is shown only once. To use it on another machine:");
     if (*urls.text != '\0')
         cli_note(c, "  export FIRN_URL=%s FIRN_TOKEN=...", urls.text);
+    else if (cluster_logins_have(reply, "remote"))
+        cli_note(c, "  remote access is enabled, but no member has reported an "
+                    "address for FIRN_URL; see `firn remote status --cluster`");
     else
         cli_note(c, "  run `sudo firn remote enable --cluster`, which prints "
                     "the addresses for FIRN_URL");

@@ -118,6 +118,21 @@ describe('logins of a cluster', { concurrency: 2, skip: noHost }, () => {
     assert.deepEqual([await statusOf(b, login), await statusOf(b), await statusOf(a)], [401, 401, 401]);
   });
 
+  test('a new token without an address advises remote access only while that is disabled', async (t) => {
+    const [a] = await startMembers(t, 'a');
+    const adviceFor = async (name) => (await a.succeed(['token', 'new', name, '--cluster'])).err;
+    assert.match(await adviceFor('before'), /remote enable --cluster/);
+
+    const occupant = createServer().listen(0, '0.0.0.0');
+    t.after(() => occupant.close());
+    await once(occupant, 'listening');
+    await a.fails(['remote', 'enable', '--cluster', '--listen', `0.0.0.0:${occupant.address().port}`],
+      code.failed, /cannot open its port/, { input: `${PASSWORD}\n` });
+    const advice = await adviceFor('after');
+    assert.match(advice, /no member has reported an address.*remote status --cluster/);
+    assert.doesNotMatch(advice, /remote enable/);
+  });
+
   test('a revocation outlasts an offline member and a restored backup', async (t) => {
     const [a, b, c] = await startMembers(t, 'abc');
     await passwd(a);
