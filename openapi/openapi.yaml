@@ -334,6 +334,7 @@ paths:
                 cluster: {state: member, name: office}
                 http_not_bound: []
                 data_dir: /var/lib/firn
+                data_path: /var/lib/firn
                 uptime_s: 3600
                 started: "2026-11-20T10:11:12.345Z"
                 ticket: nodeadvvq...
@@ -8843,7 +8844,10 @@ components:
           type: array
           description: Addresses of `http.listen` that could not be bound, each with the reason.
           items: {type: string}
-        data_dir: {type: string}
+        data_dir: {type: string, description: Relative to the node's working directory if the setting is relative.}
+        data_path:
+          type: [string, "null"]
+          description: The absolute path of `data_dir`; null if the node's working directory has no path in UTF-8.
         uptime_s: {type: integer, format: int64, minimum: 0}
         started: {$ref: "#/components/schemas/Time"}
         ticket: {type: string, description: Node ticket in the format of iroh 0.35.}

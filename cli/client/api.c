@@ -193,6 +193,13 @@ enum err api_find(struct cli *c, const char *path, const char *const *absent,
     return ERR_OK;
 }
 
+const char *api_data_dir(const json_t *node)
+{
+    const char *path = api_str(node, "data_path");
+
+    return *path != '\0' ? path : api_str(node, "data_dir");
+}
+
 json_t *api_hint(const struct cli *c, const char *path)
 {
     const struct http_request rq = {

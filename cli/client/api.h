@@ -117,6 +117,10 @@ bool api_is_absent(const struct cli *c, enum err e, const char *const *absent,
 json_t *api_hint(const struct cli *c, const char *path);
 json_t *thing_hint(const struct cli *c, const struct thing *t);
 
+/* The data directory in a response of GET /node; borrowed. The result is relative to the node's
+ * working directory if the node reports no absolute path, as versions up to 0.8.0 may do. */
+const char *api_data_dir(const json_t *node);
+
 /* An error for each status but 2xx, with a message and advice from problems.c:
  *   ERR_INVALID 400 about a hash, a ticket or the like
  *   ERR_NOT_FOUND 404, 410   ERR_MISMATCH 422 about content

@@ -60,7 +60,7 @@ static bool shares_disk(const struct space *s, const struct cli *c,
     if (disk != s->disk || !http_is_here(s->c->http, &here))
         return false;
     node = api_hint(c, "/api/v1/node");
-    return stat(api_str(node, "data_dir"), &st) == 0 && st.st_dev == s->device;
+    return stat(api_data_dir(node), &st) == 0 && st.st_dev == s->device;
 }
 
 /* Uses a separate connection, because the main one may be busy. Errors are

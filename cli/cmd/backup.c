@@ -36,7 +36,7 @@ static enum err ask_data_dir(struct cli *c, json_t **node, const char **out,
         add_hint(em, "If the node is stopped, use --data-dir DIR.");
     if (e != ERR_OK)
         return e;
-    *out = api_str(*node, "data_dir");
+    *out = api_data_dir(*node);
     if (**out != '/') {
         err_set(em,
                 "the node reports its data directory as \"%s\"; give the "

@@ -220,8 +220,7 @@ static enum err ask_all(struct doctor *d, struct errmsg *em)
             guess_data_dir(d);
         return ERR_OK;
     }
-    snprintf(d->data_dir, sizeof d->data_dir, "%s",
-             api_str(d->node, "data_dir"));
+    snprintf(d->data_dir, sizeof d->data_dir, "%s", api_data_dir(d->node));
     /* A forwarded port leads here and yet to another machine. */
     if (d->is_here && access(d->data_dir, F_OK) != 0)
         d->is_here = false;

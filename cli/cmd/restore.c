@@ -40,7 +40,7 @@ static enum err check_node(struct cli *c, const char *given, struct errmsg *em)
     err_set(em,
             "the node is running, with its data in %s; stop it first, for "
             "example with `sudo systemctl stop firnd`",
-            api_str(node, "data_dir"));
+            api_data_dir(node));
     return ERR_BUSY;
 }
 

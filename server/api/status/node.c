@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/feature_level.h"
@@ -271,16 +272,30 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
         json_node_ticket(&job->node, TICKET_ENDPOINT));
 }
 
+/* A client cannot resolve a relative `data_dir`, because its working directory is not the node's.
+ * Returns null if the node's working directory has no path, or none that is UTF-8. */
+static json_t *data_path(const char *data_dir)
+{
+    char cwd[PATH_MAX];
+    json_t *path = NULL;
+
+    if (*data_dir == '/')
+        path = json_string(data_dir);
+    else if (getcwd(cwd, sizeof cwd) != NULL)
+        path = json_sprintf("%s/%s", cwd[1] != '\0' ? cwd : "", data_dir);
+    return path != NULL ? path : json_null();
+}
+
 static void node_answered(struct call *c)
 {
     const struct node *n = c->daemon->node;
     json_t *doc = json_pack(
-        "{s:o, s:s, s:s, s:s, s:s, s:o, s:o}", "id", json_node_id(&n->key.id),
-        "name", n->name, "version", FIRN_VERSION, "state",
-        job_queue_is_closed(c->daemon->jobs) ? "stopping" : "running",
-        "data_dir", n->data_dir, "uptime_s",
-        json_u64((clock_mono_ms() - n->started_mono_ms) / 1000), "started",
-        json_time(n->started_wall_ms));
+        "{s:o, s:s, s:s, s:s, s:s, s:o, s:o, s:o}", "id",
+        json_node_id(&n->key.id), "name", n->name, "version", FIRN_VERSION,
+        "state", job_queue_is_closed(c->daemon->jobs) ? "stopping" : "running",
+        "data_dir", n->data_dir, "data_path", data_path(n->data_dir),
+        "uptime_s", json_u64((clock_mono_ms() - n->started_mono_ms) / 1000),
+        "started", json_time(n->started_wall_ms));
 
     reply_json(c, 200, json_merge(doc, network_info(c, c->job)));
 }

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync,
-  truncateSync, utimesSync, writeFileSync } from 'node:fs';
+  symlinkSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -142,6 +142,42 @@ test('a backup has the keys that were just written, or warns', async (t) => {
   const copy = await restored(t, dir);
   await copy.succeed(['cluster', 'recover', '--yes']);
   assert.match((await copy.succeed(['kv', 'get', 'key'])).out, /^acknowledged/);
+});
+
+/** A node that has the working directory `cwd`, and its data in `data` below it. */
+const startBelow = (t, cwd) => startNode(t,
+  { dir: join(cwd, 'data'), args: ['--data_dir=data'], env: { CWD: cwd }, shell: 'cd "$CWD" && exec "$0" "$@"' });
+
+test('the client finds a relative data_dir from another directory', async (t) => {
+  const [home, cwd] = [tempDir(t), tempDir(t)];
+  const node = await startBelow(t, home);
+  const dir = join(tempDir(t), 'backup');
+  await formCluster([node]);
+  await untilVoters([node], 1);
+  await node.quiet('kv', 'set', 'key', 'acknowledged');
+  const { data_dir, data_path } = await node.node();
+  assert.deepEqual([data_dir, data_path], ['data', node.dir]);
+
+  const checksIn = async (place) =>
+    lines((await node.cli(['doctor', '--json'], { cwd: place })).out).map((it) => it.check);
+  assert.deepEqual(await checksIn(cwd), await checksIn(home));
+
+  mkdirSync(join(cwd, 'data'));
+  assert.doesNotMatch((await node.succeed(['backup', dir], { cwd })).err, /Warning/);
+  assert.ok(readFileSync(join(dir, 'raft/state')).includes('acknowledged'));
+  assert.equal((await restored(t, dir)).id, node.id);
+});
+
+test('a working directory whose path is not UTF-8 leaves the node usable, and a backup names its remedy', async (t) => {
+  const top = tempDir(t);
+  const latin1 = Buffer.concat([Buffer.from(`${top}/`), Buffer.from([0xe9])]);
+  mkdirSync(latin1);
+  symlinkSync(latin1, join(top, 'link'));
+  const node = await startBelow(t, join(top, 'link'));
+  const dir = join(tempDir(t), 'backup');
+  assert.equal((await node.node()).data_path, null);
+  await node.fails(['backup', dir], code.usage, /--data-dir/);
+  await node.succeed(['backup', dir, '--data-dir', node.dir]);
 });
 
 test('changes beside many keys are appended, and a backup or a crash keeps them', async (t) => {
