@@ -223,9 +223,10 @@ for (const mode of ['no cluster', 'cluster.secret', 'member list']) {
       assert.equal(await outsider.canFetch(host, replaced.hash), false);
       await host.api('DELETE', `/docs/${doc}/entries/${deleted.key}`);
       assert.equal(await outsider.canFetch(host, deleted.hash), false);
-      await addBlob(host, kept.body);
+      // A shared file with the content of a deleted value stays available.
+      await host.ticket(await addBlob(host, kept.body));
       await host.api('DELETE', `/docs/${doc}/entries/${kept.key}`);
-      assert.equal(await outsider.canFetch(host, kept.hash), canReadValues);
+      assert.ok(await outsider.canFetch(host, kept.hash));
     }
     const { key, hash } = await put(host, doc);
     await host.api('DELETE', `/docs/${doc}/entries/${key}`);
