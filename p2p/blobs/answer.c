@@ -722,8 +722,15 @@ static enum err check_access(const struct answer *a)
                                ? !range_seq_is_root_only(&r->seq)
                                : r->wants_children,
                            p->may_read_arg);
-    for (size_t i = 0; i < r->hashes_len && e == ERR_OK; i++)
-        e = p->may_read(peer, &r->hashes[i], false, p->may_read_arg);
+    /* ERR_CLOSED must not hide a later refusal, which ends a running response. */
+    for (size_t i = 0; i < r->hashes_len && (e == ERR_OK || e == ERR_CLOSED);
+         i++) {
+        enum err access =
+            p->may_read(peer, &r->hashes[i], false, p->may_read_arg);
+
+        if (access != ERR_OK)
+            e = access;
+    }
     return e;
 }
 
@@ -734,11 +741,11 @@ static void admit_request(struct answer *a)
     a->state = ANSWER_UNDECIDED;
     if (access == ERR_AGAIN)
         return;
-    stats(a)->requests_refused += access != ERR_OK;
+    stats(a)->requests_refused += access != ERR_OK && access != ERR_CLOSED;
     if (access == ERR_OK)
         provider_enter(a->provider, a);
-    else if (access == ERR_NOT_FOUND)
-        finish_answer(a, access);
+    else if (access == ERR_NOT_FOUND || access == ERR_CLOSED)
+        finish_answer(a, ERR_NOT_FOUND);
     else
         answer_refuse(a, ANSWER_REFUSED);
 }
@@ -754,7 +761,7 @@ void answer_check_access(struct answer *a)
     if (a->state != ANSWER_WAITING && a->state != ANSWER_RUNNING)
         return;
     access = check_access(a);
-    if (access != ERR_OK && access != ERR_AGAIN)
+    if (access != ERR_OK && access != ERR_AGAIN && access != ERR_CLOSED)
         conn_close(a->conn->conn, 0, "access has changed");
 }
 

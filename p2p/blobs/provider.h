@@ -83,6 +83,7 @@ struct provider_config {
     /* May this peer read the blob, and `with_children` also the blobs that it lists? Must
      * not call back.
      *   ERR_NOT_FOUND  the response says that the blob is not local
+     *   ERR_CLOSED     the same, but this is no refusal, and running responses continue
      *   ERR_ACCESS     the response is a refusal
      *   ERR_AGAIN      the request waits for provider_check_access() */
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,

@@ -256,10 +256,10 @@ static void admit_request(struct tree_answer *a)
     a->is_undecided = e == ERR_AGAIN;
     if (a->is_undecided)
         return;
-    cfg->stats->requests_refused += e != ERR_OK;
+    cfg->stats->requests_refused += e != ERR_OK && e != ERR_CLOSED;
     if (e == ERR_OK)
         run_answer(a);
-    else if (e == ERR_NOT_FOUND)
+    else if (e == ERR_NOT_FOUND || e == ERR_CLOSED)
         stream_finish(a->stream);
     else
         refuse(a, ANSWER_REFUSED);

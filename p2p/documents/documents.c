@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "documents/documents_int.h"
+#include "store/doc_changes.h"
 #include "store/remove.h"
 
 const char *doc_news_name(enum doc_news n)
@@ -599,6 +600,7 @@ void docs_free(struct docs *d)
         loop_run_once(d->cfg.loop, 100);
     assert(d->syncing == 0 && list_is_empty(&d->waiting));
     store_set_guard(d->cfg.store, NULL, NULL);
+    store_on_doc_changes(d->cfg.store, NULL, NULL);
     feeds_clear(d);
     members_clear(d);
     authors_clear(d);

@@ -281,13 +281,15 @@ enum doc_value {
     DOC_VALUE_PENDING, /* call again after docs_config.values_indexed */
     DOC_VALUE_UNKNOWN, /* the entries could not be read */
     DOC_VALUE_NONE,
+    /* No entry refers to the blob, but a member's entry did within the last five minutes. */
+    DOC_VALUE_DELETED,
     DOC_VALUE_REPLACED, /* only entries that no read returns refer to the blob (drop.h) */
     /* An entry refers to the blob. Any writer can name any hash, so this does not prove
      * that the author ever had the blob. */
     DOC_VALUE_OF_GUEST,
     DOC_VALUE_OF_MEMBER /* the author belongs to this node or to a member */
 };
-/* Is this blob a value of the document? A replaced value may count for five more minutes. */
+/* Is this blob a value of the document? The result reflects every write that has been acknowledged. */
 enum doc_value doc_find_value(struct doc *doc, const struct hash *h);
 
 /* ---- syncing -----------------------------------------------------------*/

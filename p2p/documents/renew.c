@@ -176,6 +176,8 @@ static void finish_renewal(struct renewal *r, enum err e)
                  "document %s: %zu entries that were dated in the future now "
                  "have the current time",
                  doc->row.name, r->renewed);
+        /* Only a scan recognises the renewed entries of local auxiliaries. */
+        value_index_drop(&doc->values);
         live_sync(doc);
         feeds_fall_behind(doc);
     }

@@ -1,9 +1,12 @@
 #include "documents/value_index.h"
 
+#include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "documents/documents_int.h"
+#include "store/doc_changes.h"
 
 #define HASH_PREFIX 16    /* bytes; too many to find a second preimage */
 #define STEP_ENTRIES 1000 /* read in one step of the store */
@@ -19,6 +22,7 @@ void value_index_drop(struct value_index *v)
 {
     if (v->state == VALUES_LOADING) {
         v->is_outdated = true;
+        v->is_refreshing = false;
         return;
     }
     map_clear(&v->by_hash);
@@ -51,42 +55,163 @@ static bool add_member_author(struct docs *d, const struct node_id *author)
            map_set(&d->member_authors, author, d) == ERR_OK;
 }
 
-/* ---- adding ------------------------------------------------------------*/
+/* ---- slots -------------------------------------------------------------*/
 
-static enum doc_value look_up_value(const struct doc *doc, const struct hash *h)
+/* The record of one hash. No entry with that hash grants more than `value`, and one entry, the
+ * witness, grants exactly that. The removal of another entry therefore changes nothing. */
+struct slot {
+    enum doc_value value;
+    bool
+        is_doubtful; /* the witness may be gone, so only a new scan can decide */
+    bool awaits_scan;  /* the running scan decides */
+    uintptr_t witness; /* the first bits of that entry's mark */
+};
+
+/* A slot is packed into the pointer of the map, because an index can have millions of them. */
+#define SLOT_VALUE 0x07u
+#define SLOT_DOUBTFUL 0x08u
+#define SLOT_AWAITS_SCAN 0x10u
+#define SLOT_WITNESS (~(uintptr_t)0x1f)
+
+static_assert(DOC_VALUE_NONE > 0 && DOC_VALUE_OF_MEMBER <= SLOT_VALUE,
+              "a slot holds every value and is never NULL");
+
+static uintptr_t witness_of(const struct hash *mark)
 {
-    uintptr_t found = (uintptr_t)map_get(&doc->values.by_hash, h->b);
+    uintptr_t bits;
 
-    return found != 0 ? (enum doc_value)found : DOC_VALUE_NONE;
+    memcpy(&bits, mark->b, sizeof bits);
+    return bits & SLOT_WITNESS;
 }
 
-static enum err index_value(struct doc *doc, const struct node_id *author,
-                            const struct hash *h, bool is_local,
-                            bool is_replaced)
+static struct slot unpack_slot(const void *packed)
 {
-    bool is_member = is_local || docs_has_author(doc->docs, author) ||
-                     map_get(&doc->docs->member_authors, author) != NULL;
-    uintptr_t value = is_member ? DOC_VALUE_OF_MEMBER : DOC_VALUE_OF_GUEST;
+    uintptr_t bits = (uintptr_t)packed;
 
-    if (is_replaced)
-        value = DOC_VALUE_REPLACED;
-    if (look_up_value(doc, h) >= value)
+    return (struct slot){.value = bits != 0
+                                      ? (enum doc_value)(bits & SLOT_VALUE)
+                                      : DOC_VALUE_NONE,
+                         .is_doubtful = (bits & SLOT_DOUBTFUL) != 0,
+                         .awaits_scan = (bits & SLOT_AWAITS_SCAN) != 0,
+                         .witness = bits & SLOT_WITNESS};
+}
+
+static struct slot get_slot(const struct value_index *v, const struct hash *h)
+{
+    return unpack_slot(map_get(&v->by_hash, h->b));
+}
+
+/* Replacing a slot neither fails nor moves another slot. ERR_NOMEM */
+static enum err set_slot(struct value_index *v, const void *key,
+                         struct slot slot)
+{
+    uintptr_t bits = slot.witness | (uintptr_t)slot.value |
+                     (slot.is_doubtful ? SLOT_DOUBTFUL : 0) |
+                     (slot.awaits_scan ? SLOT_AWAITS_SCAN : 0);
+
+    return map_set(&v->by_hash, key, (void *)bits);
+}
+
+/* What a slot becomes if no entry has its hash. */
+static struct slot vacate_slot(struct slot slot)
+{
+    bool was_of_member =
+        slot.value == DOC_VALUE_OF_MEMBER || slot.value == DOC_VALUE_DELETED;
+
+    return (struct slot){.value = was_of_member ? DOC_VALUE_DELETED
+                                                : DOC_VALUE_NONE};
+}
+
+/* ---- changes -----------------------------------------------------------*/
+
+static bool is_in_use(const struct value_index *v)
+{
+    return v->state == VALUES_LOADING || v->state == VALUES_READY;
+}
+
+static enum doc_value classify_author(const struct docs *d,
+                                      const struct node_id *author)
+{
+    return docs_has_author(d, author) ||
+                   map_get(&d->member_authors, author) != NULL
+               ? DOC_VALUE_OF_MEMBER
+               : DOC_VALUE_OF_GUEST;
+}
+
+/* The latest entry becomes the witness, because it probably stays longest. */
+static enum err index_value(struct value_index *v, const struct hash *h,
+                            const struct hash *mark, enum doc_value value)
+{
+    struct slot old = get_slot(v, h);
+
+    if (value < old.value)
         return ERR_OK;
-    return map_set(&doc->values.by_hash, h->b, (void *)value);
+    return set_slot(v, h->b,
+                    (struct slot){.value = value,
+                                  .awaits_scan = old.awaits_scan &&
+                                                 value != DOC_VALUE_OF_MEMBER,
+                                  .witness = witness_of(mark)});
+}
+
+static enum err apply_change(struct doc *doc, const struct doc_change *c)
+{
+    struct value_index *v = &doc->values;
+    struct slot slot = get_slot(v, &c->hash);
+
+    if (c->kind == DOC_CHANGE_STORED)
+        return index_value(v, &c->hash, &c->mark,
+                           classify_author(doc->docs, &c->author));
+    if (slot.value <= DOC_VALUE_DELETED)
+        return ERR_OK;
+    if (c->kind == DOC_CHANGE_REMOVED_LAST)
+        return set_slot(v, c->hash.b, vacate_slot(slot));
+    /* Another author's entry replaces a value only through a link. */
+    if (slot.witness != witness_of(&c->mark) ||
+        (c->kind == DOC_CHANGE_SHADOWED && !doc->drop.may_have_links))
+        return ERR_OK;
+    slot.is_doubtful = true;
+    return set_slot(v, c->hash.b, slot);
+}
+
+static void on_doc_changes(const struct doc_change *changes, size_t len,
+                           void *arg)
+{
+    struct docs *d = arg;
+    bool has_indexes = false;
+
+    for (size_t at = 0; at < d->len; at++) {
+        struct doc *doc = d->at[at];
+
+        for (size_t i = 0; i < len && is_in_use(&doc->values); i++)
+            if (changes[i].doc == doc->row.number &&
+                apply_change(doc, &changes[i]) != ERR_OK)
+                value_index_drop(&doc->values);
+        has_indexes |= is_in_use(&doc->values);
+    }
+    if (!has_indexes)
+        store_on_doc_changes(d->cfg.store, NULL, NULL);
+}
+
+/* The store has reported the entry, but a local auxiliary has passed for a guest there. */
+static void credit_local_entry(struct value_index *v, const struct doc_entry *e)
+{
+    struct slot slot = get_slot(v, &e->hash);
+
+    if (slot.value != DOC_VALUE_OF_GUEST ||
+        slot.witness != witness_of(&e->mark))
+        return;
+    slot.value = DOC_VALUE_OF_MEMBER;
+    (void)!set_slot(v, e->hash.b, slot);
 }
 
 void value_index_add(struct doc *doc, const struct doc_entry *e, bool is_local)
 {
-    struct value_index *v = &doc->values;
-
     if (doc->shared != NULL && add_member_author(doc->docs, &e->author))
         drop_all_indexes(doc->docs);
     if (entry_is_link(e))
-        value_index_drop(v);
-    if (e->size > 0 &&
-        (v->state == VALUES_LOADING || v->state == VALUES_READY) &&
-        index_value(doc, &e->author, &e->hash, is_local, false) != ERR_OK)
-        value_index_drop(v);
+        value_index_drop(&doc->values);
+    if (is_local && is_in_use(&doc->values))
+        credit_local_entry(&doc->values, e);
 }
 
 /* ---- loading -----------------------------------------------------------*/
@@ -109,7 +234,7 @@ struct value_scan {
     size_t heads_len;
     struct {
         struct node_id author;
-        struct hash hash;
+        struct hash hash, mark;
         bool is_replaced;
     } entries[STEP_ENTRIES];
     size_t entries_len;
@@ -124,6 +249,7 @@ static enum err collect_entry(const struct doc_entry *e, void *arg)
     if (s->entries_len < STEP_ENTRIES && s->links.cost < LINK_STEP_COST) {
         s->entries[s->entries_len].author = e->author;
         s->entries[s->entries_len].hash = e->hash;
+        s->entries[s->entries_len].mark = e->mark;
         return link_is_replaced(s->db, &s->links, e,
                                 &s->entries[s->entries_len++].is_replaced);
     }
@@ -154,6 +280,38 @@ static enum err read_values_step(struct db *db, void *arg)
     return e == ERR_OK ? ERR_AGAIN : e;
 }
 
+/* The scan rebuilds the doubtful slots. The others remain valid meanwhile. */
+static void begin_refresh(struct value_index *v)
+{
+    const void *key, *packed;
+
+    v->is_refreshing = true;
+    for (size_t it = 0; (packed = map_next(&v->by_hash, &it, &key)) != NULL;) {
+        struct slot slot = unpack_slot(packed);
+
+        if (!slot.is_doubtful)
+            continue;
+        slot = vacate_slot(slot);
+        slot.awaits_scan = true;
+        (void)!set_slot(v, key, slot);
+    }
+}
+
+static void end_refresh(struct value_index *v)
+{
+    const void *key, *packed;
+
+    v->is_refreshing = false;
+    for (size_t it = 0; (packed = map_next(&v->by_hash, &it, &key)) != NULL;) {
+        struct slot slot = unpack_slot(packed);
+
+        if (!slot.awaits_scan)
+            continue;
+        slot.awaits_scan = false;
+        (void)!set_slot(v, key, slot);
+    }
+}
+
 static void end_value_scan(struct value_scan *s, enum err e)
 {
     struct doc *doc = s->doc;
@@ -161,6 +319,8 @@ static void end_value_scan(struct value_scan *s, enum err e)
     const struct docs_config *cfg = &doc->docs->cfg;
 
     v->state = VALUES_READY;
+    if (v->is_refreshing)
+        end_refresh(v);
     if (e != ERR_OK || v->is_outdated)
         value_index_drop(v);
     if (e != ERR_OK && !doc->is_gone) {
@@ -187,6 +347,15 @@ static bool is_auxiliary(const struct value_scan *s,
         if (node_id_equal(&s->auxiliaries.at[i], author))
             return true;
     return false;
+}
+
+static enum doc_value classify_entry(const struct value_scan *s, size_t i)
+{
+    if (s->entries[i].is_replaced)
+        return DOC_VALUE_REPLACED;
+    return is_auxiliary(s, &s->entries[i].author)
+               ? DOC_VALUE_OF_MEMBER
+               : classify_author(s->doc->docs, &s->entries[i].author);
 }
 
 static void on_values_read(enum err e, void *arg);
@@ -220,9 +389,8 @@ static void on_values_read(enum err e, void *arg)
     e = ERR_OK;
     for (size_t i = 0; i < s->entries_len && e == ERR_OK; i++)
         if (!hash_equal(&s->entries[i].hash, &tombstone))
-            e = index_value(doc, &s->entries[i].author, &s->entries[i].hash,
-                            is_auxiliary(s, &s->entries[i].author),
-                            s->entries[i].is_replaced);
+            e = index_value(&doc->values, &s->entries[i].hash,
+                            &s->entries[i].mark, classify_entry(s, i));
     if (e != ERR_OK || !has_more) {
         end_value_scan(s, e);
         return;
@@ -237,7 +405,7 @@ static void on_values_read(enum err e, void *arg)
 /* False: out of memory. */
 static bool start_value_scan(struct doc *doc)
 {
-    const struct docs *d = doc->docs;
+    struct docs *d = doc->docs;
     struct value_scan *s = calloc(1, sizeof *s);
 
     if (s == NULL)
@@ -250,7 +418,10 @@ static bool start_value_scan(struct doc *doc)
     link_reader_init(&s->links, s->number);
     buf_init(&s->place, SIZE_MAX);
     buf_init(&s->next_place, SIZE_MAX);
+    if (doc->values.state == VALUES_READY)
+        begin_refresh(&doc->values);
     doc->values.state = VALUES_LOADING;
+    store_on_doc_changes(d->cfg.store, on_doc_changes, d);
     doc_hold(doc);
     continue_value_scan(s);
     return true;
@@ -259,12 +430,19 @@ static bool start_value_scan(struct doc *doc)
 enum doc_value doc_find_value(struct doc *doc, const struct hash *h)
 {
     struct value_index *v = &doc->values;
+    struct slot slot;
 
     if (v->state == VALUES_FAILED &&
         loop_now_ms(doc->docs->cfg.loop) >= v->retry_ms)
         value_index_drop(v);
-    if (v->state == VALUES_FAILED ||
-        (v->state == VALUES_ABSENT && !start_value_scan(doc)))
+    if (v->state == VALUES_FAILED)
         return DOC_VALUE_UNKNOWN;
-    return v->state == VALUES_READY ? look_up_value(doc, h) : DOC_VALUE_PENDING;
+    slot = get_slot(v, h);
+    if (v->state == VALUES_ABSENT ||
+        (v->state == VALUES_READY && slot.is_doubtful))
+        return start_value_scan(doc) ? DOC_VALUE_PENDING : DOC_VALUE_UNKNOWN;
+    if (v->state == VALUES_LOADING &&
+        (!v->is_refreshing || slot.is_doubtful || slot.awaits_scan))
+        return DOC_VALUE_PENDING;
+    return slot.value;
 }

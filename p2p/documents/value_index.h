@@ -1,11 +1,13 @@
 /* Which blobs are values of a document: the index behind doc_find_value().
  *
  *     ABSENT --first lookup--> LOADING --entries read--> READY --every 5 min--> ABSENT
+ *                              LOADING <--lookup of a doubtful hash-- READY
  *                              LOADING --error--> FAILED --after a second--> ABSENT
  *
  * A blob request names only a hash, and the store has no index from hashes to entries. Only
- * requests of non-members cause lookups, so most documents never have an index. New entries
- * are added as they are stored; replaced ones disappear when the index is dropped.
+ * requests of non-members cause lookups, so most documents never have an index. The index follows
+ * the store's changes (store/doc_changes.h). If a hash loses an entry but other entries still refer to
+ * it, they may belong to another document. Such a hash is doubtful, and only its lookup waits for a scan.
  *
  * Thread: the loop. */
 #pragma once
@@ -30,8 +32,9 @@ enum value_index_state {
 
 struct value_index {
     enum value_index_state state;
-    struct map by_hash; /* the first bytes of a hash -> enum doc_value */
+    struct map by_hash; /* the first bytes of a hash -> packed struct slot */
     bool is_outdated;   /* LOADING: drop it at the end */
+    bool is_refreshing; /* LOADING: only doubtful hashes await the scan */
     uint64_t retry_ms;  /* FAILED: loop's time */
 };
 

@@ -131,7 +131,7 @@ struct step_op {
     store_done_fn *done;
     void *arg;
     struct doc_fill *fills;
-    struct buf gone; /* see struct doc_work */
+    struct buf gone, changes; /* see struct doc_work */
     bool is_log_due;
     max_align_t request[]; /* of store_step_copy(); then `arg` is this */
 };
@@ -147,6 +147,7 @@ static void answer_step(struct job *j)
 
     free_fills(op->fills);
     buf_clear(&op->gone);
+    buf_clear(&op->changes);
     if (op->done != NULL)
         op->done(j->err, op->arg);
     op_free(op);
@@ -183,6 +184,14 @@ static void next_fill(struct job *j)
         job_enter(j, &op->fills->hash, fill_handle);
 }
 
+static void report_changes(const struct store *s, const struct buf *changes)
+{
+    if (changes->len > 0 && s->on_doc_changes != NULL)
+        s->on_doc_changes((const void *)changes->ptr,
+                          changes->len / sizeof(struct doc_change),
+                          s->on_doc_changes_arg);
+}
+
 static void step_committed(struct job *j)
 {
     struct step_op *op = to_step(j);
@@ -194,6 +203,7 @@ static void step_committed(struct job *j)
     if (op->is_log_due)
         fade_start(j->store);
     fade_schedule(j->store, (struct slice){op->gone.ptr, op->gone.len});
+    report_changes(j->store, &op->changes);
     next_fill(j);
 }
 
@@ -203,11 +213,14 @@ static enum err run_write(struct job *j, struct db *db)
     enum err e;
 
     buf_init(&op->gone, SIZE_MAX);
+    buf_init(&op->changes, SIZE_MAX);
     db->docs->gone = &op->gone;
+    if (atomic_load(&j->store->records_doc_changes))
+        db->docs->changes = &op->changes;
     e = op->step(db, op->arg);
     if (e == ERR_OK)
         e = doc_work_end(db);
-    db->docs->gone = NULL;
+    db->docs->gone = db->docs->changes = NULL;
     if (e != ERR_OK) {
         drop_work(db);
         return e;

@@ -124,6 +124,8 @@ struct doc_work {
     struct doc_fill *fills;
     /* During a step: the refs_start() of each row that it adds to doc_gone. Otherwise NULL. */
     struct buf *gone;
+    /* During a step, if there is a listener: its array of struct doc_change. Otherwise NULL. */
+    struct buf *changes;
 };
 
 /* ERR_NOMEM */

@@ -10,6 +10,7 @@
 
 #include "crypto/tree.h"
 #include "store/blob_int.h"
+#include "store/doc_changes.h"
 #include "store/doc_int.h"
 
 /* ---- places --------------------------------------------------------------*/
@@ -222,6 +223,8 @@ static enum err remove_entry(struct db *db, int64_t doc,
         err = doc_sums_remove(db, doc, place_of(other), e);
     if (err == ERR_OK && e->size > 0)
         err = refs_remove(db, &e->hash);
+    if (err == ERR_OK)
+        err = doc_changes_note_removed(db, doc, e);
     return err == ERR_OK ? db_done(db, doc_entry_stmt(db, DB_ENTRY_DELETE, doc,
                                                       place_of(other)))
                          : err;
@@ -734,6 +737,8 @@ static enum err store_entry(struct db *db, int64_t doc,
         err = name_content(db, e, owns_content, &out->has_content);
     if (err == ERR_OK)
         err = insert_row(db, doc, place, e);
+    if (err == ERR_OK)
+        err = doc_changes_note_stored(db, doc, e);
     db->docs->err = err;
     return err;
 }

@@ -21,6 +21,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "store/db.h"
+#include "store/doc_changes.h"
 #include "store/files.h"
 #include "store/pack/add_queue.h"
 #include "store/remove.h"
@@ -115,6 +116,10 @@ struct store {
     void *lost_arg;
     store_deleted_fn *on_deleted;
     void *on_deleted_arg;
+    store_doc_changes_fn *on_doc_changes;
+    void *on_doc_changes_arg;
+    atomic_bool
+        records_doc_changes; /* tells the store thread about the listener */
 
     pthread_mutex_t table_lock;
     pthread_mutex_t stats_lock;

@@ -551,12 +551,14 @@ static void report_refusal(struct node *n, const struct node_id *peer,
 
 /* Record in `blob` whether a document refers to the blob. Also record whether the peer has a ticket
  * for the blob through that document. Returns ERR_AGAIN while documents are still being indexed.
+ * `was_value` is set if the blob was recently a value of such a document.
  *
  * If the access rule lets any peer sync, a peer that has named the document is treated as holding
  * the document's ticket. Otherwise a document's ticket grants access only to values that members
  * wrote, because a non-member could write an entry with the hash of any blob. */
 static enum err describe_value(struct node *n, const struct node_id *peer,
-                               const struct hash *h, struct acl_object *blob)
+                               const struct hash *h, struct acl_object *blob,
+                               bool *was_value)
 {
     bool is_open = node_access_rule(n) == ACCESS_ANYONE, is_pending = false;
     struct doc *doc;
@@ -569,7 +571,9 @@ static enum err describe_value(struct node *n, const struct node_id *peer,
             continue;
         value = doc_find_value(doc, h);
         is_pending |= value == DOC_VALUE_PENDING;
-        if (value == DOC_VALUE_PENDING || value == DOC_VALUE_NONE)
+        *was_value |= value == DOC_VALUE_DELETED && !is_open;
+        if (value == DOC_VALUE_PENDING || value == DOC_VALUE_NONE ||
+            value == DOC_VALUE_DELETED)
             continue;
         blob->is_value = true;
         blob->has_ticket =
@@ -580,7 +584,10 @@ static enum err describe_value(struct node *n, const struct node_id *peer,
 }
 
 /* The inputs for acl_check() are collected cheapest first. Collection stops as soon as the
- * remaining inputs cannot change the verdict. Errors: ERR_ACCESS, ERR_AGAIN */
+ * remaining inputs cannot change the verdict. Errors: ERR_ACCESS, ERR_AGAIN, ERR_CLOSED
+ *
+ * ERR_CLOSED denies a deleted value of a shared document. Any guest that lags behind a writer requests
+ * such values, so this is not a refusal for the audit log. */
 static enum err check_blob_rules(struct node *n, const struct node_id *id,
                                  const struct hash *h, bool with_children)
 {
@@ -588,6 +595,7 @@ static enum err check_blob_rules(struct node *n, const struct node_id *id,
     const struct acl_object closed = {.kind = ACL_BLOB, .is_value = true};
     const struct acl_object ticketed = {.kind = ACL_BLOB, .has_ticket = true};
     struct acl_object blob = {.kind = ACL_BLOB};
+    bool was_value = false;
     enum err e;
 
     if (is_allowed(&peer, ACL_READ, closed))
@@ -596,17 +604,19 @@ static enum err check_blob_rules(struct node *n, const struct node_id *id,
         return ERR_ACCESS;
     if (has_blob_ticket(n, h, with_children))
         return ERR_OK;
-    e = describe_value(n, id, h, &blob);
+    e = describe_value(n, id, h, &blob, &was_value);
     if (e != ERR_OK)
         return e;
     /* A document value may list other blobs. The document's ticket never grants access to those
      * blobs. */
     blob.has_ticket &= !with_children;
-    return is_allowed(&peer, ACL_READ, blob) ? ERR_OK : ERR_ACCESS;
+    if (is_allowed(&peer, ACL_READ, blob))
+        return ERR_OK;
+    return was_value && !with_children ? ERR_CLOSED : ERR_ACCESS;
 }
 
 /* A deleted value stays in the store briefly, where it would pass for an ordinary file. A guest
- * therefore waits until the store has removed it. Errors: ERR_ACCESS, ERR_AGAIN */
+ * therefore waits until the store has removed it. Errors: those of check_blob_rules() */
 static enum err check_blob(struct node *n, const struct node_id *id,
                            const struct hash *h, bool with_children)
 {

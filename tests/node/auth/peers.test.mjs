@@ -236,6 +236,68 @@ for (const mode of ['no cluster', 'cluster.secret', 'member list']) {
   });
 }
 
+test('a deleted value does not reach a guest although the node stores its bytes elsewhere', async (t) => {
+  const [[host], guest] = await Promise.all([startMembers(t, 0), start(t)]);
+  const [shared, unshared] = [await newDoc(host), await newDoc(host)];
+  await share(host, shared);
+  assert.ok(await guest.canFetch(host, (await put(host, shared)).hash));
+  const removals = [
+    (key) => host.api('DELETE', `/docs/${shared}/entries/${key}`),
+    (key) => host.api('PUT', `/docs/${shared}/entries/${key}`, { body: 'new' }),
+    (key) => host.quiet('docs', 'rm', shared, key.slice(0, -1), '--prefix'),
+  ];
+  const copies = [
+    { make: (body) => addBlob(host, body), isOpen: false },
+    { make: (body) => put(host, unshared, body), isOpen: false },
+    { make: (body) => put(host, shared, body), isOpen: true },
+  ];
+  for (const remove of removals) {
+    for (const { make, isOpen } of copies) {
+      const { key, hash, body } = await put(host, shared);
+      await make(body);
+      await remove(key);
+      assert.equal(await guest.canFetch(host, hash), isOpen, `${remove} after ${make}`);
+    }
+  }
+});
+
+test('cluster.secret: a file is readable again when the value with its bytes is deleted', async (t) => {
+  const { host, peers: { outsider } } = await startMode(t, 'cluster.secret');
+  const doc = await newDoc(host);
+  const { key, hash, body } = await put(host, doc);
+  await addBlob(host, body);
+  assert.equal(await outsider.canFetch(host, hash), false);
+  await host.api('DELETE', `/docs/${doc}/entries/${key}`);
+  assert.ok(await outsider.canFetch(host, hash));
+});
+
+test('a guest that lags behind a writer keeps its downloads and is not reported', async (t) => {
+  const [[host], guest] = await Promise.all([startMembers(t, 0, ['--limits.upload=256KiB']), start(t)]);
+  const doc = await newDoc(host);
+  await share(host, doc);
+  const [deleted, kept] = [await put(host, doc, randomBytes(8 << 20)), await put(host, doc, randomBytes(8 << 20))];
+  const missed = await put(host, doc);
+  await addBlob(host, deleted.body);
+  const ids = [];
+  for (const { hash } of [deleted, kept]) {
+    const { id } = await guest.startTransfer({ hash, peers: [host.peer] });
+    await until('the download runs', async () => (await guest.transfer(id)).bytes_done > 0);
+    ids.push(id);
+  }
+  for (const { key } of [deleted, missed]) await host.api('DELETE', `/docs/${doc}/entries/${key}`);
+  await until('the value is removed', async () => (await host.call('HEAD', `/api/v1/blobs/${missed.hash}`)).status === 404);
+  assert.equal(await guest.canFetch(host, missed.hash), false);
+  for (const id of ids) {
+    const before = (await guest.transfer(id)).bytes_done;
+    await until('the download continues', async () => (await guest.transfer(id)).bytes_done > before);
+  }
+
+  const file = await addBlob(host);
+  assert.equal(await guest.canFetch(host, file), false);
+  const { items } = await host.api('GET', '/audit');
+  assert.deepEqual(items.filter(({ action }) => action === 'readBlob').map(({ target }) => target), [file]);
+});
+
 // ---- what a ticket opens ------------------------------------------------------------
 
 test('the ticket of a blob does not open the blobs whose hashes it contains', async (t) => {
