@@ -280,6 +280,15 @@ static bool may_publish(const struct node_id *peer, void *arg)
     return members_may_write(arg, peer);
 }
 
+/* A recent message may carry a value that has since been deleted. Any member could forward it to a
+ * guest, so a new neighbour of an ordinary document catches up by its sync alone. */
+static bool gets_recent(const struct node_id *peer, void *arg)
+{
+    const struct doc *doc = arg;
+
+    return doc->shared != NULL && members_may_write(doc, peer);
+}
+
 static bool accepts_author(struct doc *doc, const struct doc_entry *e,
                            const struct node_id *from)
 {
@@ -316,6 +325,7 @@ static bool may_send(const struct node_id *peer, struct slice content,
 static const struct gossip_ops topic_ops = {.is_welcome = is_welcome,
                                             .may_publish = may_publish,
                                             .may_send = may_send,
+                                            .gets_recent = gets_recent,
                                             .is_good = on_check,
                                             .received = on_received,
                                             .neighbor = on_neighbor};

@@ -458,6 +458,8 @@ enum err gossip_join(struct gossip *g,
     t->notify.fn = on_notify;
     list_init(&t->given);
     topic_core_init(&t->core, &g->self, rng_u64());
+    t->core.tree.gets_recent = ops->gets_recent;
+    t->core.tree.gets_recent_arg = arg;
     e = timer_new(g->cfg.loop, on_timer, t, &t->timer);
     if (e == ERR_OK)
         e = map_set(&g->topics, id, t);

@@ -86,6 +86,9 @@ struct gossip_ops {
      * forwarded. Must not call gossip functions. NULL: it may. */
     bool (*may_send)(const struct node_id *peer, struct slice content,
                      void *arg);
+    /* May this new neighbour receive the messages of the last 30 s? Must not call gossip
+     * functions. NULL: all peers may. */
+    bool (*gets_recent)(const struct node_id *peer, void *arg);
     /* Is this a valid message of the topic? If not, it is neither delivered nor
      * passed on, and the neighbour is dismissed. Must not call gossip
      * functions. NULL: all are valid. */

@@ -398,7 +398,8 @@ static void add_peer(struct plumtree *t, uint64_t now_ms,
     assert(i < VIEWS_ACTIVE);
     t->peers[i] = (struct plumtree_peer){
         .is_there = true, .id = n->id, .since = n->since};
-    announce_recent(t, now_ms, (peer_bits)(1u << i));
+    if (t->gets_recent == NULL || t->gets_recent(&n->id, t->gets_recent_arg))
+        announce_recent(t, now_ms, (peer_bits)(1u << i));
 }
 
 void plumtree_set_neighbors(struct plumtree *t, uint64_t now_ms,

@@ -42,6 +42,9 @@ struct plumtree {
     struct plumtree_peer peers[VIEWS_ACTIVE];
     struct broadcasts all;
     uint64_t announce_ms; /* when to send the next IHaves */
+    /* As gossip_ops.gets_recent. The owner may set it after plumtree_init(). */
+    bool (*gets_recent)(const struct node_id *peer, void *arg);
+    void *gets_recent_arg;
 };
 
 /* `all_cached` is shared by the topics of a node, and outlives them. */
@@ -50,7 +53,7 @@ void plumtree_clear(struct plumtree *t);
 
 /* Set the neighbours. `since` distinguishes a new neighbour from one that
  * stayed. The latest messages are announced to a new neighbour, because it may
- * have missed them. */
+ * have missed them, unless `gets_recent` forbids that. */
 struct plumtree_neighbor {
     struct node_id id;
     uint64_t since;

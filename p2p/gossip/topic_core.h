@@ -2,7 +2,7 @@
  * happened goes in with the time, and what must be done comes out. A step
  * cannot fail.
  *
- * Thread: none of its own; there are no callbacks. */
+ * Thread: none of its own; the only callback is plumtree.gets_recent. */
 #pragma once
 
 #include "gossip/plumtree.h"

@@ -3,6 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { admit, untilLinked } from '../lib/cluster.mjs';
@@ -259,6 +261,28 @@ test('a deleted value does not reach a guest although the node stores its bytes 
       assert.equal(await guest.canFetch(host, hash), isOpen, `${remove} after ${make}`);
     }
   }
+});
+
+/** Does a file of the node's database contain the text? */
+const hasInDatabase = async (node, text) => (await Promise.all(['firn.db', 'firn.db-wal'].map(
+  (name) => readFile(join(node.dir, name))))).some((bytes) => bytes.includes(text));
+
+test('a new guest does not receive a deleted value in a recent gossip message', async (t) => {
+  const [[host, member], guest] = await Promise.all([startMembers(t, 1), start(t)]);
+  const doc = await newDoc(host);
+  await joinDoc(member, await share(host, doc));
+  await until('the member is a neighbour', async () => (await host.api('GET', `/docs/${doc}`)).peers > 0);
+  const deleted = await put(host, doc, randomUUID());
+  await host.api('DELETE', `/docs/${doc}/entries/${deleted.key}`);
+  const kept = await put(host, doc, randomUUID());
+  await joinDoc(guest, await share(host, doc, { mode: 'read' }));
+  await until('the guest has a value', () => hasInDatabase(guest, kept.body));
+  // A guest requests an announced message after 80 ms.
+  for (const end = Date.now() + 1000; Date.now() < end;) {
+    const { body } = await put(host, doc, randomUUID());
+    await until('the guest has a new value', () => hasInDatabase(guest, body));
+  }
+  assert.equal(await hasInDatabase(guest, deleted.body), false);
 });
 
 test('cluster.secret: a file is readable again when the value with its bytes is deleted', async (t) => {
