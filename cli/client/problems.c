@@ -261,7 +261,8 @@ static const struct advice {
      "Ask the peer's operator for its current id and address."},
     {"doc_lines_failed", SHOW, "Correct those lines and import them again."},
     {"peer_refused", HIDE,
-     "The peer may have banned this node or reached its peer limit."},
+     "The peer may have banned this node, ended its share or reached its peer "
+     "limit."},
     {"headers_too_large", SHOW,
      "Check FIRN_TOKEN, and any proxy in front of the node."},
     {"blob_damaged", HIDE,
