@@ -372,6 +372,114 @@ static enum err fail_for_clock(struct doc_write *w,
     return ERR_OK;
 }
 
+/* The caller links it into write_step.tombstones, or frees it. NULL: out of memory. */
+static struct write_tombstone *new_tombstone(size_t write, struct slice key,
+                                             uint64_t timestamp)
+{
+    struct write_tombstone *t = malloc(sizeof *t + key.len);
+
+    if (t == NULL)
+        return NULL;
+    if (key.len > 0)
+        memcpy(t->key, key.ptr, key.len);
+    t->write = write;
+    t->entry = (struct doc_entry){
+        .key = {t->key, key.len}, .hash = HASH_EMPTY, .timestamp = timestamp};
+    return t;
+}
+
+/* ---- deleting a key that another author has deleted ------------------------
+ *
+ * Another author's tombstone only hides this author's value, which new guests would still receive.
+ * The deletion therefore withdraws that value, although it reports a missing key. Its tombstone is
+ * dated just after the value, so that it cannot hide a newer value that has yet to arrive. */
+
+/* Find the key's newest entry by the author or its auxiliaries. */
+static enum err find_own_entry(struct db *db, const struct write_step *s,
+                               struct slice key, struct present *out,
+                               size_t *out_rank)
+{
+    struct key signer = s->author;
+    enum err e = ERR_OK;
+
+    for (size_t rank = 0; e == ERR_OK && rank <= AUXILIARY_MAX; rank++) {
+        struct present p = {0};
+        uint64_t head;
+
+        if (rank > 0) {
+            auxiliary_derive(&s->author, rank, &signer);
+            e = doc_head(db, s->doc, &signer.id, &head);
+            if (e != ERR_OK)
+                break;
+        }
+        e = doc_newest(db, s->doc, key, &signer.id, note_present, &p);
+        if (e == ERR_OK && p.version.timestamp >= out->version.timestamp) {
+            *out = p;
+            *out_rank = rank;
+        }
+        if (e == ERR_NOT_FOUND)
+            e = ERR_OK;
+    }
+    key_wipe(&signer);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+/* Sign `entry`, whose date is fixed, as the lowest rank from `first` on that can store it and leaves
+ * all other keys unchanged. */
+static enum err sign_backdated(struct db *db, struct write_step *s,
+                               struct doc_entry *entry, size_t first)
+{
+    const struct key *signer = &s->author;
+    enum err e = ERR_OK;
+
+    for (size_t rank = 0; e == ERR_OK; rank++) {
+        uint64_t above = 0;
+
+        entry->author = signer->id;
+        e = rank >= first ? check_signer(db, s, entry) : ERR_CONFLICT;
+        if (e == ERR_OK)
+            e = doc_above(db, s->doc, &signer->id, entry->key, &above);
+        if (e == ERR_OK && above < entry->timestamp)
+            return entry_sign(entry, &s->doc_key, signer);
+        if (e == ERR_OK || e == ERR_CONFLICT)
+            e = get_auxiliary(s, rank + 1, &signer);
+    }
+    return e;
+}
+
+static enum err withdraw_hidden_value(struct db *db, struct write_step *s,
+                                      size_t i, struct slice key)
+{
+    struct write_tombstone *t;
+    struct present own = {0};
+    size_t rank = 0;
+    uint64_t date;
+    bool is_shared = false;
+    enum err e = s->is_system
+                     ? ERR_OK
+                     : doc_key_date(db, s->doc, key, &date, &is_shared);
+
+    if (e == ERR_OK && is_shared)
+        e = find_own_entry(db, s, key, &own, &rank);
+    if (e != ERR_OK || !own.is_there)
+        return e;
+    t = new_tombstone(i, key, own.version.timestamp + 1);
+    if (t == NULL)
+        return ERR_NOMEM;
+    spend_budget(s);
+    e = sign_backdated(db, s, &t->entry, rank);
+    if (e != ERR_OK) {
+        free(t);
+        return e;
+    }
+    s->is_latest = false;
+    s->has_led = true;
+    list_push_back(&s->tombstones, &t->node);
+    return put_entry(db, s, &t->entry);
+}
+
+/* ---- one write ---------------------------------------------------------*/
+
 static enum err write_one(struct db *db, struct write_step *s, size_t i)
 {
     const struct doc_entry *entry = &s->entries[i];
@@ -380,7 +488,7 @@ static enum err write_one(struct db *db, struct write_step *s, size_t i)
 
     if (w->content == DOC_NOTHING && w->is_new) {
         w->err = s->has_deleted ? ERR_OK : ERR_NOT_FOUND;
-        return ERR_OK;
+        return withdraw_hidden_value(db, s, i, w->key);
     }
     e = correct_entry(db, s, i);
     if (e == ERR_CLOCK)
@@ -409,17 +517,14 @@ static enum err delete_longer_key(struct db *db, struct write_step *s, size_t i)
     struct present p = {0};
     enum err e = find_present(db, s, key, &p);
 
-    if (e != ERR_OK || !p.is_there)
+    if (e != ERR_OK)
         return e;
-    t = malloc(sizeof *t + key.len);
+    if (!p.is_there)
+        return withdraw_hidden_value(db, s, i, key);
+    t = new_tombstone(i, key,
+                      s->entries[i].timestamp + key.len - s->writes[i].key.len);
     if (t == NULL)
         return ERR_NOMEM;
-    memcpy(t->key, key.ptr, key.len);
-    t->write = i;
-    t->entry = (struct doc_entry){.key = {t->key, key.len},
-                                  .hash = HASH_EMPTY,
-                                  .timestamp = s->entries[i].timestamp +
-                                               key.len - s->writes[i].key.len};
     s->is_latest = false;
     e = sign_by_rank(db, s, &t->entry, false);
     if (e == ERR_OK) {

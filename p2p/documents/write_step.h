@@ -21,7 +21,7 @@
 
 struct db;
 
-/* The deletion of a longer key, for doc_write.may_remove. */
+/* The deletion of a longer key, for doc_write.may_remove, or of a value that another author has deleted. */
 struct write_tombstone {
     struct list node;
     size_t write; /* its index in write_step.writes */

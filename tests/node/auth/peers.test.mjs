@@ -285,6 +285,26 @@ test('a new guest does not receive a deleted value in a recent gossip message', 
   assert.equal(await hasInDatabase(guest, deleted.body), false);
 });
 
+test('the author withdraws a value whose key another member has deleted', async (t) => {
+  const [[host, member], guest] = await Promise.all([startMembers(t, 1), start(t)]);
+  const doc = await newDoc(host);
+  await joinDoc(member, await share(host, doc));
+  await share(member, doc);
+  const [single, prefixed] = [await put(host, doc), await put(host, doc)];
+  for (const { key } of [single, prefixed]) {
+    await until('the member has the value', async () => (await member.call('GET', `/api/v1/docs/${doc}/entries/${key}`)).status === 200);
+    await member.api('DELETE', `/docs/${doc}/entries/${key}`);
+    await until('the key is deleted', async () => !await hasEntry(host, doc, { key }));
+  }
+  assert.equal((await host.call('DELETE', `/api/v1/docs/${doc}/entries/${single.key}`)).status, 404);
+  assert.equal((await host.call('DELETE', `/api/v1/docs/${doc}/entries/${prefixed.key.slice(0, -1)}?prefix=true`)).status, 404);
+  for (const { hash } of [single, prefixed]) {
+    assert.equal(await guest.canFetch(host, hash), false);
+    await until('the member has removed the value', async () => (await member.call('HEAD', `/api/v1/blobs/${hash}`)).status === 404);
+    assert.equal(await guest.canFetch(member, hash), false);
+  }
+});
+
 test('cluster.secret: a file is readable again when the value with its bytes is deleted', async (t) => {
   const { host, peers: { outsider } } = await startMode(t, 'cluster.secret');
   const doc = await newDoc(host);

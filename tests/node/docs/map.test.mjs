@@ -35,7 +35,10 @@ const countStored = async ({ node, name }, prefix) => (await sql(node, `SELECT c
  * author. Returns the status of that request. */
 function applyLine({ key, value, prefix }, view, merged, own) {
   const isNew = !(key in view);
-  const named = Object.keys(view).filter((each) => (prefix ? each.startsWith(key) : each === key));
+  const namedIn = (map) => Object.keys(map).filter((each) => (prefix ? each.startsWith(key) : each === key));
+  const named = namedIn(view);
+  // An author also withdraws its own values of keys that another author has deleted.
+  for (const each of namedIn(own)) delete own[each];
   for (const map of [view, merged, own]) {
     for (const each of named) delete map[each];
     if (value) map[key] = value;

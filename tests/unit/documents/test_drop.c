@@ -349,3 +349,72 @@ TEST(drop, the_removal_checks_that_the_same_entry_is_still_superseded)
     buf_clear(&v.keys);
     close_all();
 }
+
+/* The other writer deletes the key first. Then the owner's deletion finds no key. */
+static void delete_twice(const char *key)
+{
+    sync_both();
+    set(&other, key, NULL);
+    sync_both();
+    CHECK(has_secret(&owner));
+    CHECK_ERR(live_put_text(&owner.node, owner.doc, key, NULL).err,
+              ERR_NOT_FOUND);
+    RUN_UNTIL(world.loop, !has_secret(&owner));
+    sync_both();
+    RUN_UNTIL(world.loop, !has_secret(&other));
+    CHECK(reads(&other, NULL, key, NULL));
+}
+
+TEST(drop, a_second_deletion_withdraws_the_value_and_keeps_longer_keys)
+{
+    struct doc_write w[] = {
+        {.key = slice_of("token"), .bytes = slice_of(secret)},
+        {.key = slice_of("token_url"), .bytes = slice_of("url")}};
+
+    open_owner();
+    join_other();
+    CHECK_OK(live_write(&owner.node, owner.doc, w, 2));
+    /* The first auxiliary then has a newer entry for a prefix of the key. */
+    set(&owner, "t", "t");
+    delete_twice("token");
+    CHECK(reads(&other, NULL, "token_url", "url"));
+    CHECK(reads(&other, NULL, "t", "t"));
+    close_all();
+}
+
+TEST(drop, a_second_deletion_withdraws_the_value_of_an_auxiliary)
+{
+    open_owner();
+    join_other();
+    set(&owner, "token_url", "url");
+    set(&owner, "token", secret);
+    delete_twice("token");
+    CHECK(reads(&other, NULL, "token_url", "url"));
+    close_all();
+}
+
+TEST(drop, a_second_deletion_does_not_hide_a_value_that_has_yet_to_arrive)
+{
+    struct node_id id;
+
+    open_owner();
+    join_other();
+    id = owner.doc->row.id;
+    set(&owner, "token", secret);
+    sync_both();
+    set(&other, "token", NULL);
+    sync_both();
+    live_node_close(&owner.node);
+    set(&other, "token", "again");
+    live_node_close(&other.node);
+    live_node_start(&owner.node);
+    owner.doc = doc_table_get(owner.node.docs, &id);
+    CHECK_ERR(live_put_text(&owner.node, owner.doc, "token", NULL).err,
+              ERR_NOT_FOUND);
+    live_node_start(&other.node);
+    other.doc = doc_table_get(other.node.docs, &id);
+    sync_both();
+    CHECK(reads(&owner, NULL, "token", "again"));
+    RUN_UNTIL(world.loop, !has_secret(&owner));
+    close_all();
+}
