@@ -69,6 +69,8 @@ TEST(value_index, an_auxiliary_with_a_link_replaces_a_value)
     set(&owner, "token_url", "url");
     set(&owner, "x1", "x");
     set(&owner, "x", "x");
+    /* The node announces its first auxiliary in a cluster document, which drops all indexes. */
+    RUN_UNTIL(world.loop, owner.node.docs->member_authors.len > 0);
     CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_MEMBER);
     set(&owner, "token", "next");
     CHECK(find_now(owner.doc, "next") == DOC_VALUE_OF_MEMBER);
