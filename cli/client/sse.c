@@ -11,6 +11,7 @@ void sse_init(struct sse_parser *s)
     buf_init(&s->type, SSE_MAX_LINE);
     buf_init(&s->data, SSE_MAX_DATA);
     buf_init(&s->id, SSE_MAX_LINE);
+    buf_init(&s->next_id, SSE_MAX_LINE);
     s->at_start = true;
 }
 
@@ -20,6 +21,7 @@ void sse_clear(struct sse_parser *s)
     buf_clear(&s->type);
     buf_clear(&s->data);
     buf_clear(&s->id);
+    buf_clear(&s->next_id);
 }
 
 void sse_restart(struct sse_parser *s)
@@ -27,7 +29,7 @@ void sse_restart(struct sse_parser *s)
     s->line.len = 0;
     s->type.len = 0;
     s->data.len = 0;
-    s->has_data = false;
+    s->has_data = s->has_id = false;
     s->after_cr = false;
     s->status[0] = '\0';
     s->at_start = true;
@@ -93,16 +95,25 @@ static enum err take_field(struct sse_parser *s, const char *line, size_t len)
         /* A NUL would truncate the Last-Event-ID header. */
         if (memchr(value, '\0', value_len) != NULL)
             return ERR_OK;
-        return set_text(&s->id, value, value_len);
+        s->has_id = true;
+        return set_text(&s->next_id, value, value_len);
     }
     return ERR_OK;
 }
 
 static enum err dispatch(struct sse_parser *s, sse_fn *fn, void *arg)
 {
-    struct sse_event ev = {.type = "message", .id = sse_last_id(s)};
+    struct sse_event ev = {.type = "message"};
     enum err e = ERR_OK;
 
+    if (s->has_id) {
+        struct buf previous = s->id;
+
+        s->id = s->next_id;
+        s->next_id = previous;
+        s->has_id = false;
+    }
+    ev.id = sse_last_id(s);
     if (s->has_data) {
         e = buf_add_u8(&s->data, '\0');
         if (e != ERR_OK)

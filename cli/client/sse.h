@@ -31,17 +31,18 @@ struct sse_parser {
     struct buf line;
     struct buf type;
     struct buf data;
-    struct buf id;
-    bool at_start; /* a byte order mark may follow */
-    bool after_cr; /* a following LF is part of CR LF */
-    bool has_data;
+    struct buf id;      /* of the latest complete event */
+    struct buf next_id; /* of the partial event, if `has_id` */
+    bool at_start;      /* a byte order mark may follow */
+    bool after_cr;      /* a following LF is part of CR LF */
+    bool has_data, has_id;
     char status[24]; /* the connection's latest ": status CODE", or "" */
 };
 
 void sse_init(struct sse_parser *s);
 void sse_clear(struct sse_parser *s);
 
-/* Prepare for a new connection: drop the partial event but keep the id. */
+/* Prepare for a new connection: drop the partial event, including its id. */
 void sse_restart(struct sse_parser *s);
 
 /* Parse `bytes` and call `fn` for each complete event.
@@ -50,5 +51,5 @@ void sse_restart(struct sse_parser *s);
 ERR_RESULT enum err sse_feed(struct sse_parser *s, const void *bytes,
                              size_t len, sse_fn *fn, void *arg);
 
-/* The id to resume after, "" when there is none yet. */
+/* The id to resume after, "" when there is none yet. A partial event does not count. */
 const char *sse_last_id(const struct sse_parser *s);

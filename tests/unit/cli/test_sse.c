@@ -105,6 +105,39 @@ TEST(sse, restart_drops_the_half_event_and_keeps_the_id)
     sse_clear(&s);
 }
 
+TEST(sse, stream_resumes_before_an_event_that_was_cut_off)
+{
+    static const char stream[] = "id: 4\ndata: a\n\nid: 5\ndata: b\n\n";
+    const size_t first_len = strlen("id: 4\ndata: a\n\n");
+
+    for (size_t cut = 0; cut < strlen(stream); cut++) {
+        bool has_first = cut >= first_len;
+        struct seen seen = {""};
+        struct sse_parser s;
+
+        sse_init(&s);
+        CHECK_OK(sse_feed(&s, stream, cut, note, &seen));
+        CHECK_STR(sse_last_id(&s), has_first ? "4" : "");
+        /* A heartbeat on the next connection must not confirm the lost id. */
+        sse_restart(&s);
+        CHECK_OK(sse_feed(&s, ": beat\n\n", 8, note, &seen));
+        CHECK_STR(sse_last_id(&s), has_first ? "4" : "");
+        sse_clear(&s);
+    }
+}
+
+TEST(sse, id_without_data_moves_the_position)
+{
+    struct seen seen = {""};
+    struct sse_parser s;
+
+    sse_init(&s);
+    CHECK_OK(sse_feed(&s, "id: 9\n\n", 7, note, &seen));
+    CHECK_STR(sse_last_id(&s), "9");
+    CHECK_STR(seen.text, "");
+    sse_clear(&s);
+}
+
 TEST(sse, status_comment_is_bounded_and_ends_with_its_connection)
 {
     struct seen seen = {""};
