@@ -206,7 +206,10 @@ describe('stages', { concurrency: 3 }, () => {
     await leader.kill9();
     const { body } = await survivor.call('GET', '/api/v1/configs/app/rollout?wait=40');
     assert.match(body.detail, /has halted/);
-    assert.match(body.rollout.targets.find(({ state }) => state === 'failed').reason, /error: 500/);
+    // The new leader may be the other member, and its decision may arrive here before the follower's report.
+    const failed = await until('the report has arrived', async () =>
+      (await rolloutOf(survivor)).targets.find(({ state }) => state === 'failed'));
+    assert.match(failed.reason, /error: 500/);
     assert.deepEqual(sites.map(({ runs }) => runs()).sort(), [...Array(7).fill('204'), '204,500,204']);
 
     // A new leader drives the next release to its end, beginning with the host that has failed.
