@@ -88,7 +88,8 @@ struct http {
     const struct http_request *rq;
     struct http_reply *reply;
     enum err cb_err;
-    bool has_size; /* on_size was called */
+    bool has_size;        /* on_size was called */
+    bool has_all_headers; /* of the final response */
     struct curl_slist *headers;
     bool is_unpinned; /* see http_must_repeat() */
     unsigned misdirections, bad_backends;
@@ -609,6 +610,17 @@ static void tell_size(struct http *h)
     h->rq->on_size(h->rq->arg, size < 0 ? HTTP_SIZE_UNKNOWN : (uint64_t)size);
 }
 
+static size_t on_header(char *line, size_t size, size_t n, void *arg)
+{
+    struct http *h = arg;
+    long status = 0;
+
+    curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status >= 200 && n > 0 && (*line == '\r' || *line == '\n'))
+        h->has_all_headers = true;
+    return size * n;
+}
+
 static size_t on_write(char *bytes, size_t size, size_t n, void *arg)
 {
     struct http *h = arg;
@@ -700,6 +712,9 @@ static void set_body(struct http *h)
     }
     curl_easy_setopt(h->curl, CURLOPT_CUSTOMREQUEST, rq->method);
     curl_easy_setopt(h->curl, CURLOPT_BUFFERSIZE, PIECE_SIZE);
+    curl_easy_setopt(h->curl, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(h->curl, CURLOPT_HEADERDATA, h);
+    curl_easy_setopt(h->curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     curl_easy_setopt(h->curl, CURLOPT_WRITEFUNCTION, on_write);
     curl_easy_setopt(h->curl, CURLOPT_WRITEDATA, h);
 }
@@ -876,6 +891,7 @@ static enum err prepare_request(struct http *h, const struct http_request *rq,
     h->reply = out;
     h->cb_err = ERR_OK;
     h->has_size = h->has_read = h->is_unpinned = h->has_lost_member = false;
+    h->has_all_headers = false;
     h->misdirections = h->bad_backends = 0;
     if (rq->read == http_read_slice)
         h->body = *(struct slice *)rq->arg;
@@ -1387,6 +1403,7 @@ static bool prepare_redial(struct http *h, CURLcode rc)
         h->cb_err != ERR_OK || !rewind_body(h))
         return false;
     h->reply->body.len = 0;
+    h->has_all_headers = false;
     h->has_lost_member = ++h->misdirections == MISDIRECTIONS_MAX;
     return !h->has_lost_member;
 }
@@ -1466,6 +1483,9 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     CURLcode rc = (CURLcode)result;
     enum err e;
 
+    /* libcurl takes a connection that ends within the headers for a response without a body. */
+    if (rc == CURLE_OK && !h->has_all_headers)
+        rc = CURLE_PARTIAL_FILE;
     /* Without a pinned key, any program could accept the next connection. */
     h->login.is_proven &= rc == CURLE_OK || h->proxy.is_https;
     if (h->is_unpinned && rc == CURLE_PEER_FAILED_VERIFICATION)
@@ -1473,6 +1493,8 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     if (h->is_unpinned && rc == CURLE_OK)
         h->login.pin[0] = '\0';
     note_reply(h);
+    if (!h->has_all_headers)
+        h->reply->status = 0;
     identify_sender(h, rc == CURLE_OK);
     h->may_have_restarted =
         rc != CURLE_OK || h->reply->status == 401 || h->reply->status == 429;

@@ -308,6 +308,47 @@ test('a download cut short leaves no file, and an old one as it was',
     assert.equal(readFileSync(file, 'utf8'), 'old');
   });
 
+const HEAD = 'HTTP/1.1 200 OK\r\nX-Request-Id: abcdef-1\r\nContent-Length: 3\r\n\r\n';
+
+test('a response that ends within its headers is not an empty value', async (t) => {
+  const file = join(tempDir(t), 'out');
+  let cut;
+  const answer = ({ socket }) => void socket.end(HEAD.slice(0, cut));
+  const fake = await fakeNode(t, {
+    [`GET /api/v1/blobs/${hash}/status`]: { json: { hash, state: 'complete' } },
+    [`GET /api/v1/blobs/${hash}`]: answer,
+    'GET /api/v1/docs/notes/entries/a': answer,
+  });
+  writeFileSync(file, 'old');
+  for (cut = 1; cut < HEAD.length; cut++) {
+    for (const args of [['get', hash], ['docs', 'get', 'notes', 'a']]) {
+      await fake.fails([...args, '-o', file], code.failed, /closed the connection too early/);
+      assert.equal(readFileSync(file, 'utf8'), 'old', `${args} after ${cut} bytes`);
+    }
+  }
+});
+
+test('a stream is resumed although a reconnection ends within its headers', async (t) => {
+  const cuts = [HEAD.indexOf('X-Request-Id'), HEAD.indexOf('Content-Length')];
+  const fake = await fakeNode(t, {
+    'POST /api/v1/transfers': accepts({}),
+    [events]: (request, response) => {
+      response.setHeader('X-Request-Id', 'abcdef-2');
+      if (request.headers['last-event-id'] === undefined) {
+        const stream = eventStream(response);
+        stream.send('progress', transfer({ bytes_done: 100 }), 'e-1');
+        stream.end();
+      } else if (cuts.length > 0) {
+        request.socket.end(HEAD.slice(0, cuts.shift()));
+      } else {
+        eventStream(response).send('completed', done, 'e-2');
+      }
+    },
+  });
+  assert.equal((await fake.succeed(['get', ticket])).out, hash + '\n');
+  assert.deepEqual(cuts, []);
+});
+
 test('Ctrl-C in a download leaves nothing behind', async (t) => {
   const dir = tempDir(t);
   const fake = await fakeNode(t, {
