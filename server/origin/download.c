@@ -483,7 +483,8 @@ static enum err request_rest(struct origin_download *d,
                         "checksum or a second request");
     if (e == ERR_OK && (d->at < s->len || s->len < s->total ||
                         (d->may_be_truncated && s->total == 0 &&
-                         s->len > before && !has_expected_bytes(d)))) {
+                         (s->len > before || (s->len == 0 && !is_confirming)) &&
+                         !has_expected_bytes(d)))) {
         err_set(d->em, "the download from %s is truncated", r->url->host);
         return ERR_TRUNCATED;
     }

@@ -110,6 +110,7 @@ struct request_hop {
     struct addr remote;
     enum err refusal;     /* of the latest address that the rule refused */
     struct errmsg reason; /* of `refusal` */
+    bool has_all_headers; /* of the final response */
     bool has_socket, has_head, is_redirect, skips_body;
     enum err failure; /* of the head or a callback; `em` is set */
     uint64_t active_ms;
@@ -307,6 +308,17 @@ static enum err take_head(struct request_hop *h)
     return e == ERR_OK && r->on_head != NULL ? r->on_head(r->arg, &head) : e;
 }
 
+static size_t take_header(char *line, size_t one, size_t len, void *arg)
+{
+    struct request_hop *h = arg;
+    long status = 0;
+
+    curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status >= 200 && len > 0 && (*line == '\r' || *line == '\n'))
+        h->has_all_headers = true;
+    return len;
+}
+
 static size_t take_body(char *bytes, size_t one, size_t len, void *arg)
 {
     struct request_hop *h = arg;
@@ -346,6 +358,9 @@ static void set_options(struct request_hop *h)
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_checked_socket);
     curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, h);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, h);
+    curl_easy_setopt(curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, h);
     curl_easy_setopt(curl, CURLOPT_CAINFO, authorities.file);
@@ -482,6 +497,9 @@ static enum err finish_hop(struct request_hop *h, CURLcode rc)
         return ERR_CANCELLED;
     if (rc == CURLE_OUT_OF_MEMORY)
         return ERR_NOMEM;
+    /* libcurl takes a connection that ends within the headers for a response without a body. */
+    if (!h->has_all_headers && (rc == CURLE_OK || rc == CURLE_PARTIAL_FILE))
+        rc = CURLE_RECV_ERROR;
     /* The response had no byte of a body. */
     if (!h->has_head && (rc == CURLE_OK || rc == CURLE_PARTIAL_FILE))
         h->failure = take_head(h);

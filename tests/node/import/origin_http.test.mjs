@@ -47,6 +47,17 @@ test('an ETag is valid only for the URL that sent it', async () => {
   assert.match(await failure(node, { url: moved }), /the file changed/);
 });
 
+test('a response that ends before its first byte of content is not an empty file', async () => {
+  const bytes = randomBytes(100);
+  const heads = ['HTTP/1.1 200 OK\r\n', 'HTTP/1.1 200 OK\r\nETag: "a"\r\nContent-Le', 'HTTP/1.1 302 Found\r\n',
+    'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n', 'HTTP/1.1 200 OK\r\n\r\n'];
+  const raw = (text) => ({ socket }) => socket.end(text);
+  await Promise.all(heads.map((head, i) => assertImports(bytes, { url: origin.serve(`/head${i}`, inOrder(raw(head), file(bytes))) })));
+
+  // A second response confirms that a file without a length is empty.
+  await assertImports(Buffer.alloc(0), { url: origin.serve('/empty', raw(heads.at(-1))) });
+});
+
 test('a download resumes with a new signature after the old one has expired', async () => {
   const bytes = randomBytes(SIZE);
   let signature = 0;
