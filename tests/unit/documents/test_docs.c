@@ -294,7 +294,9 @@ static enum store_hold find_hold(const struct hash *h, void *arg)
 {
     struct removal_probe *p = arg;
 
-    p->was_asked |= hash_equal(h, p->hash);
+    if (!hash_equal(h, p->hash))
+        return STORE_UNHELD;
+    p->was_asked = true;
     return p->hold;
 }
 
@@ -365,6 +367,7 @@ static void count_decision(void *arg)
 TEST(docs, a_replaced_value_is_pending_until_it_is_removed)
 {
     struct hash busy, second, third;
+    struct removal_probe probe = {&busy, STORE_HOLDS_UNKNOWN, false};
     unsigned decisions = 0;
     struct live_node n;
     struct world w;
@@ -375,8 +378,10 @@ TEST(docs, a_replaced_value_is_pending_until_it_is_removed)
     store_on_decided(n.store, count_decision, &decisions);
     doc = live_create(&n, "x").doc;
     CHECK_OK(put_large(&n, doc, "k", 1, DOC_IF_ANY, &busy));
+    /* The store may attempt the removal several times, so the blob stays busy until the end. */
+    store_set_holds(n.store, find_hold, &probe);
     CHECK_OK(put_large(&n, doc, "k", 2, DOC_IF_ANY, &second));
-    await_removal_attempt(&n, &busy, STORE_HOLDS_UNKNOWN);
+    RUN_UNTIL(w.loop, probe.was_asked && !fade_is_running(n.store));
     CHECK(is_held(&n, &busy) && store_is_removal_pending(n.store, &busy));
 
     /* A later removal neither waits for the retry of that one, nor ends its state. */
@@ -385,7 +390,7 @@ TEST(docs, a_replaced_value_is_pending_until_it_is_removed)
     RUN_UNTIL(w.loop, !store_is_removal_pending(n.store, &second));
     CHECK(!is_held(&n, &second) && decisions > 0);
     CHECK(!store_is_removal_pending(n.store, &third));
-    CHECK(store_is_removal_pending(n.store, &busy) == is_held(&n, &busy));
+    CHECK(is_held(&n, &busy) && store_is_removal_pending(n.store, &busy));
     live_node_close(&n);
     world_close(&w);
 }
