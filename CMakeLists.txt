@@ -1,7 +1,7 @@
 # Firn: one static library per folder, two programs, libfirn, one test runner. A project
 # that includes this one (FetchContent) gets libfirn alone.
 cmake_minimum_required(VERSION 3.25)
-project(firn VERSION 0.9.0 LANGUAGES C)
+project(firn VERSION 0.10.0 LANGUAGES C)
 
 option(FIRN_PROGRAMS "build firnd and firn" ${PROJECT_IS_TOP_LEVEL})
 option(FIRN_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})

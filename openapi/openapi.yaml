@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: Firn
-  version: 0.9.0
+  version: 0.10.0
   summary: Store content-addressed blobs on this node and exchange them with other nodes.
   license:
     name: Apache-2.0
