@@ -15,9 +15,9 @@
 #include "base/clock.h"
 #include "images/catalogue_int.h"
 #include "images/copies.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "images/pins.h"
 #include "images/reviews/review_queue.h"
+#include "store/named/hold_kinds.h"
 #include "store/store.h"
 #include "transfers/hold.h"
 

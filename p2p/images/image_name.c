@@ -5,14 +5,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "store/named/hold_kinds.h"
+
+/* Names and versions become parts of tags. */
+_Static_assert(IMAGE_NAME_MAX == HOLD_PART_MAX, "a name must fit in a tag");
+
 bool image_name_is_valid(const char *text)
 {
-    size_t len = strlen(text);
-
-    return len > 0 && len <= IMAGE_NAME_MAX &&
-           isalnum((unsigned char)text[0]) != 0 &&
-           strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                        "0123456789._-+~") == len;
+    return hold_part_is_valid(text);
 }
 
 /* ---- versions -----------------------------------------------------------*/

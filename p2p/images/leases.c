@@ -28,10 +28,10 @@
 #include "base/workers.h"
 #include "images/catalogue_int.h"
 #include "images/lifecycle/doubts.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "images/lifecycle/orphans.h"
 #include "images/removed_bases.h"
 #include "images/signed_disks.h"
+#include "store/named/hold_kinds.h"
 #include "store/store.h"
 
 /* A lease's timestamp is updated at most once per RENEW_MS, so that reads seldom cause writes.

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "images/catalogue_int.h"
-#include "images/lifecycle/hold_kinds.h"
+#include "store/named/hold_kinds.h"
 #include "store/store.h"
 
 #define PINS_MAX 1000 /* further pins are not reported */

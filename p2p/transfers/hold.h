@@ -6,7 +6,7 @@
  * After a failure or a loss, a row is MISSING. While it is wanted, attempts follow with backoff.
  *
  * A row names one blob, and outlasts its transfers. Its stored form is a tag, except for the bases
- * of overlays, takeovers and repairs. A new kind of tag needs a row in images/lifecycle/hold_kinds.h.
+ * of overlays, takeovers and repairs. A new kind of tag needs a row in store/named/hold_kinds.h.
  *
  * Invariants:
  * 1. A row with a tag is kept only while that tag names the row's content.

@@ -11,7 +11,7 @@
 #include "cli/cmd/files/legacy.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
-#include "images/lifecycle/hold_kinds.h"
+#include "store/named/hold_kinds.h"
 
 #define HOLDERS_SHOWN 3
 #define HOLDERS_BATCH 100 /* hashes in one request */

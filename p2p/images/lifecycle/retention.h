@@ -1,5 +1,5 @@
 /* Decides which versions of an image `firn images keep` keeps by their rank. The caller adds the
- * holds on each version (hold_kinds.h).
+ * holds on each version (store/named/hold_kinds.h).
  *
  * A version that this node refuses (catalogue.h) is judged too, but it displaces no other version.
  * After the rotation of a key, the old versions are therefore deleted like any others. A version

@@ -4,7 +4,6 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"
@@ -15,6 +14,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/name_search.h"
+#include "store/named/hold_kinds.h"
 #include "store/store.h"
 #include "store/versions.h"
 

@@ -12,7 +12,6 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/files/summarize.h"
@@ -26,6 +25,7 @@
 #include "server/http/reply.h"
 #include "server/node/membership.h"
 #include "server/node/name_search.h"
+#include "store/named/hold_kinds.h"
 #include "store/named/named.h"
 #include "store/versions.h"
 #include "transfers/transfer.h"

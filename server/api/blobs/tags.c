@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "images/copies.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/named/hold_kinds.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */

@@ -6,10 +6,10 @@
 
 #include "base/array.h"
 #include "images/copies.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "server/api/images/images.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
+#include "store/named/hold_kinds.h"
 
 #define CATCH_UP_MS 5000
 

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
@@ -20,6 +19,7 @@
 #include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/named/hold_kinds.h"
 
 #define HASHES_MAX 100 /* of `hashes`, and of a page with holders */
 #define HOLDERS_MS 2000

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "images/lifecycle/hold_kinds.h"
+#include "store/named/hold_kinds.h"
 
 struct caller;
 

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "images/lifecycle/hold_kinds.h"
 #include "images/lifecycle/promoted.h"
 #include "server/api/images/images.h"
 #include "server/daemon.h"
+#include "store/named/hold_kinds.h"
 
 #define CANDIDATES_MAX (PROMOTED_EARLIER_MAX + 2)
 

@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "images/copies.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "server/api/auth/login.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/fleet/import/image_publish.h"
 #include "server/http/reply.h"
+#include "store/named/hold_kinds.h"
 #include "transfers/transfer_import.h"
 
 /* ---- on the loop: refusals ------------------------------------------------*/

@@ -10,13 +10,13 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "images/labels.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "images/survey.h"
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
+#include "store/named/hold_kinds.h"
 #include "transfers/hold.h"
 
 #define PIN_MS 60000

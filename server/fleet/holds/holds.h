@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "images/overlays.h"
 #include "store/cache_stats.h"
+#include "store/named/hold_kinds.h"
 #include "store/remove.h"
 
 struct config_replicas;

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "images/lifecycle/hold_kinds.h"
+#include "store/named/hold_kinds.h"
 
 #define LOSSES_MAX 1000
 

@@ -11,7 +11,7 @@ import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const table = readFileSync(new URL('../../../p2p/images/lifecycle/hold_kinds.h', import.meta.url), 'utf8');
+const table = readFileSync(new URL('../../../p2p/store/named/hold_kinds.h', import.meta.url), 'utf8');
 const KINDS = [...table.matchAll(/X\(\w+, "(\w+)"/g)].map(([, kind]) => kind);
 const ALLOW_RM = ['file', 'overlay', 'use', 'cache', 'doubt'];
 

@@ -8,11 +8,11 @@
 #include "base/log.h"
 #include "daemon_fixture.h"
 #include "images/catalogue_int.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "images/survey.h"
 #include "raft/consensus_int.h"
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/kv/kv.h"
+#include "store/named/hold_kinds.h"
 #include "until.h"
 
 #define EXCEEDS_ANY_DISK (UINT64_C(1) << 52)

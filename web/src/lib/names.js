@@ -13,7 +13,7 @@ export const configOf = ({ tag, tags }) =>
   [tag, ...tags ?? []].map((it) => /^config:([^:]+):[0-9a-f]{64}$/.exec(it ?? '')?.[1]).find(Boolean) ?? '';
 
 /**
- * The tags that a node sets for its holds (p2p/images/lifecycle/hold_kinds.h): the pattern, the name
+ * The tags that a node sets for its holds (p2p/store/named/hold_kinds.h): the pattern, the name
  * of the content, and the reason to keep it.
  * @type {[RegExp, string, string][]}
  */

@@ -1,5 +1,6 @@
-#include "images/lifecycle/hold_kinds.h"
+#include "store/named/hold_kinds.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -27,13 +28,23 @@ struct store_tag hold_make_tag(enum hold_kind kind, const char *name,
     return tag;
 }
 
-static bool read_name(const char **text, char out[static IMAGE_NAME_SIZE])
+bool hold_part_is_valid(const char *text)
+{
+    size_t len = strlen(text);
+
+    return len > 0 && len <= HOLD_PART_MAX &&
+           isalnum((unsigned char)text[0]) != 0 &&
+           strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                        "0123456789._-+~") == len;
+}
+
+static bool read_name(const char **text, char out[static HOLD_PART_SIZE])
 {
     size_t len = strcspn(*text, ":");
 
-    snprintf(out, IMAGE_NAME_SIZE, "%.*s", (int)len, *text);
+    snprintf(out, HOLD_PART_SIZE, "%.*s", (int)len, *text);
     *text += len;
-    return len <= IMAGE_NAME_MAX && image_name_is_valid(out);
+    return len <= HOLD_PART_MAX && hold_part_is_valid(out);
 }
 
 static bool read_subject(enum hold_kind kind, const char *text,

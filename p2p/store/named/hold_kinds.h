@@ -7,7 +7,6 @@
  * Thread: any; no state. */
 #pragma once
 
-#include "images/image_name.h"
 #include "store/named/inventory.h"
 
 enum hold_drain {
@@ -88,9 +87,15 @@ static inline bool hold_is_for_vm(enum hold_kind kind)
 /* The last part of a rollout's tag. */
 enum hold_slot { SLOT_CURRENT, SLOT_PREVIOUS, SLOT_PRELOAD, HOLD_SLOTS };
 
+/* A reserved tag consists of its prefix and of parts that colons separate. */
+#define HOLD_PART_MAX 100 /* bytes */
+#define HOLD_PART_SIZE (HOLD_PART_MAX + 1)
+/* A part has only the characters a-z A-Z 0-9 . _ - + ~ and begins with a letter or digit. */
+bool hold_part_is_valid(const char *text);
+
 /* The image or configuration that a reserved tag refers to. Unknown parts are "". */
 struct hold_subject {
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    char name[HOLD_PART_SIZE], version[HOLD_PART_SIZE];
     enum hold_slot slot;
 };
 
