@@ -14,7 +14,6 @@
   roles:
     - firn
 
-# This play comes last, because the cluster raises its feature level when all nodes are upgraded.
 - name: Configure the cluster
   hosts: firn_members
   become: true

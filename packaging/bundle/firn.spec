@@ -58,15 +58,7 @@ if [ -d /run/systemd/system ]; then
     else
         systemctl try-restart firnd.service || :
     fi
-    # The mount of 0.3.0 takes the disks from running VMs when it stops, and reports no status.
-    if systemctl --quiet is-active firn-mount.service; then
-        if [ -n "$(systemctl show --property=StatusText --value firn-mount.service)" ]; then
-            systemctl try-restart firn-mount.service || :
-        else
-            echo "firn: firn-mount still runs an old version; stop its VMs, and then run" \
-                "'systemctl restart firn-mount'" >&2
-        fi
-    fi
+    systemctl try-restart firn-mount.service || :
 fi
 
 %preun

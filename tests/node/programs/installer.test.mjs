@@ -17,12 +17,11 @@ const NOBODY = 65534;
 const isRoot = process.getuid() === 0;
 const asRoot = { skip: isRoot ? lacking('busybox') : 'chroot needs root' };
 
-// The files `enabled`, `active` and `status` in $STATE are the state of the units.
+// The files `enabled` and `active` in $STATE are the state of the units.
 const SYSTEMCTL = `#!/bin/sh
 case $* in
 *is-enabled*) test -e "$STATE/enabled" ;;
 *is-active*) for unit; do :; done; grep -qsx "$unit" "$STATE/active" ;;
-*StatusText*) cat "$STATE/status" ;;
 *show-environment* | *reset-failed*) ;;
 *" enable "*) touch "$STATE/enabled"; echo "$*" >>"$STATE/calls" ;;
 *) echo "$*" >>"$STATE/calls" ;;
@@ -106,7 +105,7 @@ test('root installs, upgrades and uninstalls, and data and settings remain', asR
   assert.deepEqual(['bin/firnd', 'lib/firn', 'share/zsh/site-functions/_firn']
     .map((path) => root.mode(`usr/local/${path}`)), [0o755, 0o755, 0o644]);
 
-  write(root.dir, { 'state/active': 'firn-mount.service\n', 'state/status': 'serving' });
+  write(root.dir, { 'state/active': 'firn-mount.service\n' });
   const running = fs.openSync(join(root.dir, 'usr/local/bin/firnd'));
   t.after(() => fs.closeSync(running));
   root.run('/2/install');
@@ -277,12 +276,11 @@ test('the upgrade command of the manual chooses the newest of several bundles', 
   assert.equal(root.calls().at(-1), 'try-restart firn-follow@*');
 });
 
-test('an upgrade restarts neither a disabled service nor the mount of 0.3.0', asRoot, (t) => {
+test('an upgrade does not start a disabled service', asRoot, (t) => {
   const root = busyboxRoot(t);
   root.run('/1/install --no-start');
   assert.equal(root.calls().at(-1), '--system enable firnd.service');
-  write(root.dir, { 'state/active': 'firn-mount.service\n', 'state/status': '' });
-  assert.match(root.run('rm /state/enabled; /2/install'), /is disabled.*firn-mount still runs an old version/s);
+  assert.match(root.run('rm /state/enabled; /2/install'), /is disabled/);
   assert.equal(root.calls().at(-1), '--system daemon-reload');
 });
 

@@ -2,14 +2,6 @@
 - name: Configure access
   when: firn_password | string | length > 0 or firn_tokens | length > 0
   block:
-    - name: Wait for feature level 5, which needs all nodes to be upgraded
-      ansible.builtin.command: "{{ firn_client }} cluster ls --json"
-      register: firn_level
-      until: firn_level.rc == 0 and (firn_level.stdout | from_json).feature_level.current >= 5
-      retries: "{{ firn_retries }}"
-      delay: 2
-      changed_when: false
-
     - name: Set the password, and enable remote access
       ansible.builtin.command:
         cmd: "{{ firn_client }} {{ item }} --cluster --json"

@@ -56,8 +56,7 @@
         - name: Create an invitation for this host
           ansible.builtin.command: >-
             {{ firn_client }} cluster invite -q --expires 10m
-            {{ '' if firn_is_member else '--consumer' }}
-            {{ '' if firn_is_member or inviters[-1][1].feature_level.current < 5 else '--replace' }}
+            {{ '' if firn_is_member else '--consumer --replace' }}
           delegate_to: "{{ inviters[-1][0] if inviters else inventory_hostname }}"
           register: firn_code
           changed_when: true
