@@ -43,7 +43,8 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysusers.conf RENAME firn.conf
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/tmpfiles.conf RENAME firn.conf
   DESTINATION lib/tmpfiles.d)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysctl/00-firn.conf DESTINATION lib/sysctl.d)
-install(PROGRAMS ${PROJECT_SOURCE_DIR}/packaging/sysctl/raise-buffer-limits DESTINATION share/firn)
+install(PROGRAMS ${PROJECT_SOURCE_DIR}/packaging/sysctl/raise-buffer-limits
+  ${PROJECT_SOURCE_DIR}/packaging/check-settings DESTINATION share/firn)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/follow/nginx.env DESTINATION share/firn/follow)
 set(firewall ${PROJECT_SOURCE_DIR}/packaging/firewall)
 install(FILES ${firewall}/firn.xml ${firewall}/firn-api.xml DESTINATION lib/firewalld/services)

@@ -53,6 +53,13 @@ fi
 if [ -d /run/systemd/system ]; then
     /usr/share/firn/raise-buffer-limits || :
     systemctl daemon-reload || :
+    # RPM unpacks the new program after the last scriptlet that could cancel the upgrade. The
+    # check therefore prevents only the restart, and the old node continues.
+    if systemctl --quiet is-active firnd.service && ! /usr/share/firn/check-settings /usr/bin/firnd system; then
+        echo "firn: the new version refuses these settings, so the node was not restarted." \
+            "Correct them, and then run 'sudo systemctl try-restart firnd firn-mount'." >&2
+        exit 1
+    fi
     if systemctl --quiet is-enabled firnd.service; then
         systemctl restart firnd.service || :
     else

@@ -17,17 +17,21 @@ const NOBODY = 65534;
 const isRoot = process.getuid() === 0;
 const asRoot = { skip: isRoot ? lacking('busybox') : 'chroot needs root' };
 
-// The files `enabled` and `active` in $STATE are the state of the units.
+// The files `enabled` and `active` in $STATE are the state of the units. The properties of
+// firnd.service are in files with their names.
 const SYSTEMCTL = `#!/bin/sh
 case $* in
 *is-enabled*) test -e "$STATE/enabled" ;;
 *is-active*) for unit; do :; done; grep -qsx "$unit" "$STATE/active" ;;
+*" show "*) cat "$STATE/\${3#*=}" ;;
 *show-environment* | *reset-failed*) ;;
 *" enable "*) touch "$STATE/enabled"; echo "$*" >>"$STATE/calls" ;;
 *) echo "$*" >>"$STATE/calls" ;;
 esac
 `;
 const RECORDER = '#!/bin/sh\necho "${0##*/} $*" >>"$STATE/calls"\n';
+/** The property ExecStart, as `systemctl show` prints it. */
+const execStart = (flags) => `{ path=firnd ; argv[]=firnd ${flags} ; ignore_errors=no ; start_time=[n/a] ; pid=0 }\n`;
 
 /** Writes `files` below `dir`, private to their owner. Scripts and buffers are executable. */
 function write(dir, files) {
@@ -46,6 +50,7 @@ function writeBundle(dir, version, more = {}) {
     'lib/systemd/system/firnd.service': version,
     'lib/firewalld/services/firn.xml': version,
     'share/doc/firn/a page.md': version,
+    'share/firn/check-settings': readPackaging('check-settings'),
     'share/firn/raise-buffer-limits': '#!/bin/sh\necho buffers raised\n',
     'share/zsh/vendor-completions/_firn': version,
     ...more,
@@ -228,15 +233,80 @@ test('uninstalling the bundle or a package from a member explains how to remove 
   assert.equal(root.run('/prerm upgrade && sh /preun 1'), '');
 });
 
+/** A user whose bundles have the real firnd. With this `id`, root too installs into the home directory. */
+function homeWithFirnd(t) {
+  const dir = tempDir(t);
+  const env = { ...process.env, HOME: dir, STATE: `${dir}/state`, PATH: `${dir}/tools:/usr/bin:/bin` };
+  const user = host(dir, (command) => spawnSync('sh', ['-c', command], { cwd: dir, env, encoding: 'utf8' }));
+  const firnd = '#!/bin/sh\nexec "$FIRND" "$@"';
+  write(dir, { 'tools/systemctl': SYSTEMCTL, 'tools/id': `#!/bin/sh\necho ${NOBODY}`,
+    '1/bin/firnd': firnd, '2/bin/firnd': firnd });
+  return user;
+}
+
+test('an upgrade changes nothing if the new program refuses a setting in the file or in the unit',
+  { skip: fs.existsSync('/usr/bin/firnd') && 'the package is installed' }, (t) => {
+    const user = homeWithFirnd(t);
+    user.run('1/install');
+    const before = user.list('.local');
+    const valid = { '.config/firn/firn.yaml': 'node: {name: attic}\n', 'state/ExecStart': execStart('--node.name=my attic'),
+      'state/Environment': '"FIRN_NODE_NAME=my attic" FIRN_NO_SUCH=1\n', 'firn.env': '# nothing\n',
+      'state/EnvironmentFiles': `${user.dir}/firn.env (ignore_errors=no)\n` };
+    for (const [files, message] of [
+      [{ '.config/firn/firn.yaml': 'cluster:\n  no_such: 4\n' }, /firn\.yaml:2.*cluster\.no_such/],
+      [{ 'state/ExecStart': execStart('--log.level=info --cluster.no_such=4') }, /cluster\.no_such/],
+      [{ 'state/ExecStart': execStart('$OPTIONS'), 'firn.env': 'OPTIONS="--log.level=info --no_such=4"' }, /no_such/],
+      [{ 'state/ExecStart': execStart('--log.level=${A}u${B}'), 'state/Environment': 'A=lo B=d' }, /'loud'/],
+      [{ 'state/Environment': 'FIRN_LOG_LEVEL=loud' }, /'loud'/],
+      [{ 'firn.env': "FIRN_LOG_LEVEL='loud'\n" }, /'loud'/],
+    ]) {
+      write(user.dir, { ...valid, ...files });
+      assert.match(user.run('2/install', 1), new RegExp(`refuses the existing settings.*${message.source}.*Nothing was changed`, 's'));
+      assert.deepEqual([user.list('.local'), user.calls()], [before, []]);
+    }
+    user.run('2/install --no-check');
+    write(user.dir, valid);
+    user.run('FIRN_LOG_LEVEL=loud 2/install');
+    assert.equal(user.calls().at(-1), '--user restart firnd.service');
+  });
+
+test('neither the bundle nor a package restarts a system node whose settings the new program refuses', asRoot, (t) => {
+  const root = busyboxRoot(t);
+  root.run('/1/install');
+  const firnd = `#!/bin/sh
+    [ "$1" = --version ] && exec echo firnd 2
+    echo "$*" >/state/flags
+    ! grep no_such /etc/firn/firn.yaml >&2`;
+  write(root.dir, { '2/bin/firnd': firnd, 'etc/firn/firn.yaml': 'no_such: 4\n', 'state/active': 'firnd.service\n',
+    'state/ExecStart': execStart('--data_dir=/srv/firn --config=${CREDENTIALS_DIRECTORY}/firn.yaml') });
+  assert.match(root.run('/2/install', 1), /Firn 2 refuses the existing settings:\nno_such: 4/);
+  assert.deepEqual(root.calls(), []);
+  assert.equal(root.read('state/flags'), '--check-config --data_dir=/var/lib/firn --data_dir=/srv/firn\n');
+  assert.equal(root.run('/usr/local/bin/firnd'), 'firnd 1\n');
+
+  const restart = 'systemctl restart firnd.service';
+  const [, post] = /^%post$(.*?)^%/ms.exec(`${readPackaging('bundle/firn.spec')}`);
+  write(root.dir, { post, postinst: `${readPackaging('debian/firn.postinst')}`.replace('#DEBHELPER#', restart) });
+  root.run('rm /usr/local/bin/firnd; cp -a /2/bin /2/share /usr');
+  const upgrades = ['/postinst configure 1', 'sh /post 2'];
+  const isRestarted = () => root.calls().includes('restart firnd.service');
+  for (const command of upgrades) {
+    assert.match(root.run(command, 1), /no_such: 4.*the node was not restarted/s);
+    assert.equal(isRestarted(), false);
+  }
+  write(root.dir, { 'etc/firn/firn.yaml': '' });
+  for (const command of upgrades) {
+    root.run(command);
+    assert.equal(isRestarted(), true);
+  }
+});
+
 test('labels and publishers are validated, and the settings of the administrator remain',
   { skip: fs.existsSync('/usr/bin/firnd') && 'the package is installed' }, async (t) => {
-    const dir = tempDir(t);
-    const env = { ...process.env, HOME: dir, STATE: `${dir}/state`, PATH: `${dir}/tools:/usr/bin:/bin` };
-    const user = host(dir, (command) => spawnSync('sh', ['-c', command], { cwd: dir, env, encoding: 'utf8' }));
+    const user = homeWithFirnd(t);
+    const { dir } = user;
     const own = 'node:\n  name: attic\n# no line feed';
-    // With this `id`, root too installs into the home directory.
-    write(dir, { 'tools/systemctl': SYSTEMCTL, 'tools/id': `#!/bin/sh\necho ${NOBODY}`, 'own.yaml': own,
-      '1/bin/firnd': '#!/bin/sh\nexec "$FIRND" "$@"' });
+    write(dir, { 'own.yaml': own });
     user.run('mkdir -p .config/firn; ln -s ~/own.yaml .config/firn/firn.yaml');
     const key = (await succeed(['publisher', 'new', 'ci.key'], { cwd: dir })).out.trim();
     await succeed(['cluster', 'prepare', 'fleet'], { cwd: dir });
