@@ -20,7 +20,7 @@ include(cmake/deps.cmake)
 include(cmake/folder.cmake)
 
 # Level by level, as in docs/internals/architecture.md: an arrow goes only downward.
-firn_folder(p2p/base PkgConfig::uv Threads::Threads)
+firn_folder(p2p/base PkgConfig::uv PkgConfig::sodium Threads::Threads)
 firn_folder(p2p/formats firn_base)
 firn_folder(p2p/crypto firn_base PkgConfig::sodium PkgConfig::gnutls PkgConfig::xxhash)
 set(zero_table ${PROJECT_SOURCE_DIR}/p2p/crypto/zero_table.bin)

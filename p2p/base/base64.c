@@ -1,66 +1,51 @@
 #include "base/base64.h"
 
+#include <sodium.h>
 #include <string.h>
+
+#include "base/minmax.h"
 
 /* ---- base64 ----------------------------------------------------------------*/
 
+#define VARIANT sodium_base64_VARIANT_URLSAFE_NO_PADDING
+#define PIECE_LETTERS 1024
+
+_Static_assert(PIECE_LETTERS % 4 == 0, "a piece ends between two bytes");
+
 size_t base64_format(const void *bytes, size_t len, char *out)
 {
-    static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                  "abcdefghijklmnopqrstuvwxyz0123456789-_";
-    const uint8_t *b = bytes;
-    unsigned bits = 0, left = 0;
-    size_t n = 0;
-
-    for (size_t i = 0; i < len; i++) {
-        bits = bits << 8 | b[i];
-        for (left += 8; left >= 6; left -= 6)
-            out[n++] = letters[bits >> (left - 6) & 63];
-    }
-    if (left > 0)
-        out[n++] = letters[bits << (6 - left) & 63];
-    out[n] = '\0';
-    return n;
+    sodium_bin2base64(out, BASE64_SIZE(len), bytes, len, VARIANT);
+    return BASE64_SIZE(len) - 1;
 }
 
-static int base64_value(char c)
+/* libsodium reads one alphabet at a time, and version 1.0.18 reads every byte above 127 as "_". */
+static char url_letter(char c)
 {
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    if (c == '-' || c == '+')
-        return 62;
-    return c == '_' || c == '/' ? 63 : -1;
+    return c == '+' ? '-' : c == '/' ? '_' : (uint8_t)c > 127 ? '?' : c;
 }
 
 enum err base64_parse(const char *text, size_t len, uint8_t *out,
                       size_t *out_len)
 {
-    unsigned bits = 0, left = 0;
-    size_t n = 0;
+    char piece[PIECE_LETTERS];
+    enum err e = ERR_OK;
 
     if (len % 4 == 0 && len > 0 && text[len - 1] == '=')
         len -= text[len - 2] == '=' ? 2 : 1;
-    for (size_t i = 0; i < len; i++) {
-        int v = base64_value(text[i]);
+    for (size_t at = 0; at < len && e == ERR_OK; at += sizeof piece) {
+        size_t n = min_u64(len - at, sizeof piece);
 
-        if (v < 0)
-            return ERR_PARSE;
-        bits = bits << 6 | (unsigned)v;
-        left += 6;
-        if (left >= 8) {
-            left -= 8;
-            out[n++] = (uint8_t)(bits >> left);
-        }
+        for (size_t i = 0; i < n; i++)
+            piece[i] = url_letter(text[at + i]);
+        if (sodium_base642bin(out + at / 4 * 3, n * 3 / 4, piece, n, NULL, NULL,
+                              NULL, VARIANT) != 0)
+            e = ERR_PARSE;
     }
-    /* One letter alone is no byte, and what is left over is zero. */
-    if (left == 6 || (bits & ((1u << left) - 1)) != 0)
-        return ERR_PARSE;
-    *out_len = n;
-    return ERR_OK;
+    sodium_memzero(piece,
+                   min_u64(len, sizeof piece)); /* the text may be a secret */
+    if (e == ERR_OK)
+        *out_len = len * 3 / 4;
+    return e;
 }
 
 /* ---- base32 ----------------------------------------------------------------*/

@@ -14,7 +14,7 @@
 
 #include "base/addr.h"
 #include "base/array.h"
-#include "base/escape.h"
+#include "base/hex.h"
 
 #define ROUTES_MAX 256  /* a router's table is too long to read on the loop */
 #define DUMP_SIZE 32768 /* the kernel's limit for one part of a dump */
@@ -424,14 +424,9 @@ void interface_list_temporary(struct temporary_addrs *out)
     if (f == NULL)
         return;
     while (out->len < TEMPORARY_ADDRS_MAX &&
-           fscanf(f, "%32s %*s %*s %*s %8s %*s", hex, flags) == 2) {
-        uint8_t *bytes = out->at[out->len].s6_addr;
-
-        for (size_t i = 0; i < sizeof *out->at; i++)
-            bytes[i] = (uint8_t)(hex_value(hex[2 * i]) * 16 +
-                                 hex_value(hex[2 * i + 1]));
-        if ((strtoul(flags, NULL, 16) & IFA_F_TEMPORARY) != 0)
+           fscanf(f, "%32s %*s %*s %*s %8s %*s", hex, flags) == 2)
+        if ((strtoul(flags, NULL, 16) & IFA_F_TEMPORARY) != 0 &&
+            hex_parse(hex, sizeof hex - 1, &out->at[out->len]) == ERR_OK)
             out->len++;
-    }
     fclose(f);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/hex.h"
 #include "base/rng.h"
 #include "base/text.h"
 #include "crypto/tree.h"
@@ -39,17 +40,6 @@ void hash_bytes(const void *bytes, size_t len, struct hash *out)
     tree_subtree(bytes, len, 0, true, out);
 }
 
-static void write_hex(const uint8_t *bytes, size_t len, char *out)
-{
-    static const char digits[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < len; i++) {
-        *out++ = digits[bytes[i] >> 4];
-        *out++ = digits[bytes[i] & 15];
-    }
-    *out = '\0';
-}
-
 static uint8_t map_secret[crypto_shorthash_siphashx24_KEYBYTES];
 
 static void draw_map_secret(void)
@@ -68,50 +58,35 @@ void hash_map_key(const void *bytes, size_t len, struct hash *out)
 
 void hash_format(const struct hash *h, char out[static HASH_TEXT_SIZE])
 {
-    write_hex(h->b, HASH_SIZE, out);
+    hex_format(h->b, HASH_SIZE, out);
 }
 
 void hash_format_short(const struct hash *h, char out[static HASH_SHORT_SIZE])
 {
-    write_hex(h->b, (HASH_SHORT_SIZE - 1) / 2, out);
+    hex_format(h->b, (HASH_SHORT_SIZE - 1) / 2, out);
 }
 
-static int digit_value(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    return -1;
-}
-
+/* Lower case only, so that a hash has one hex form. */
 static enum err parse_hex(const char *text, struct hash *out)
 {
-    struct hash h;
-
-    for (size_t i = 0; i < HASH_SIZE; i++) {
-        int hi = digit_value(text[2 * i]);
-        int lo = digit_value(text[2 * i + 1]);
-
-        if (hi < 0 || lo < 0)
+    for (size_t i = 0; i < 2 * HASH_SIZE; i++)
+        if (text[i] >= 'A' && text[i] <= 'F')
             return ERR_PARSE;
-        h.b[i] = (uint8_t)(hi << 4 | lo);
-    }
-    *out = h;
-    return ERR_OK;
+    return hex_parse(text, 2 * HASH_SIZE, out->b);
 }
 
 enum err hash_parse_len(const char *text, size_t len, struct hash *out)
 {
+    enum err e = ERR_PARSE;
     struct hash h;
 
     if (len == 2 * HASH_SIZE)
-        return parse_hex(text, out);
-    if (len != BASE32_TEXT_LEN(HASH_SIZE) ||
-        base32_decode(BASE32_RFC4648, text, len, h.b) != ERR_OK)
-        return ERR_PARSE;
-    *out = h;
-    return ERR_OK;
+        e = parse_hex(text, &h);
+    else if (len == BASE32_TEXT_LEN(HASH_SIZE))
+        e = base32_decode(BASE32_RFC4648, text, len, h.b);
+    if (e == ERR_OK)
+        *out = h;
+    return e;
 }
 
 enum err hash_parse(const char *text, struct hash *out)

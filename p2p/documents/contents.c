@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hex.h"
 #include "base/rng.h"
 #include "documents/documents_int.h"
 #include "documents/read.h"
@@ -922,17 +923,8 @@ void policy_format(const struct policy *p, char out[static POLICY_TEXT_SIZE])
 
         at += (size_t)snprintf(out + at, POLICY_TEXT_SIZE - at, " %s ",
                                p->rules[i].is_exact ? "exact" : "prefix");
-        for (size_t k = 0; k < key.len; k++)
-            at += (size_t)snprintf(out + at, POLICY_TEXT_SIZE - at, "%02x",
-                                   key.ptr[k]);
+        at += hex_format(key.ptr, key.len, out + at);
     }
-}
-
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
 /* Skip `word` and the space after it. */
@@ -951,20 +943,16 @@ static enum err take_rule(const char **text, struct policy *p)
 {
     bool is_exact = take_word(text, "exact");
     uint8_t key[POLICY_KEYS_MAX];
-    size_t len = 0;
+    size_t digits;
 
     if (!is_exact && !take_word(text, "prefix"))
         return ERR_PARSE;
-    for (; **text != ' ' && **text != '\0'; *text += 2) {
-        int high = hex_digit((*text)[0]);
-        int low = high < 0 ? -1 : hex_digit((*text)[1]);
-
-        if (low < 0 || len == sizeof key)
-            return ERR_PARSE;
-        key[len++] = (uint8_t)(high << 4 | low);
-    }
+    digits = strcspn(*text, " ");
+    if (digits > 2 * sizeof key || hex_parse(*text, digits, key) != ERR_OK)
+        return ERR_PARSE;
+    *text += digits;
     *text += **text == ' ';
-    return policy_add(p, is_exact, (struct slice){key, len}) == ERR_OK
+    return policy_add(p, is_exact, (struct slice){key, digits / 2}) == ERR_OK
                ? ERR_OK
                : ERR_PARSE;
 }

@@ -1,10 +1,9 @@
 #include "documents/link.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/escape.h"
+#include "base/hex.h"
 
 #define TARGET_AT (sizeof LINK_PREFIX - 1)
 /* The signed part of the key is shorter than the signed part of any entry. */
@@ -27,8 +26,7 @@ void link_format_key(const struct key *from, const struct node_id *to,
     memcpy(out, LINK_PREFIX, sizeof LINK_PREFIX);
     node_id_hex(to, out + TARGET_AT);
     key_sign(from, out, SIGNATURE_AT, signature);
-    for (size_t i = 0; i < KEY_SIG_LEN; i++)
-        snprintf(out + SIGNATURE_AT + 2 * i, 3, "%02x", signature[i]);
+    hex_format(signature, sizeof signature, out + SIGNATURE_AT);
 }
 
 bool entry_is_link(const struct doc_entry *e)
@@ -37,28 +35,17 @@ bool entry_is_link(const struct doc_entry *e)
            slice_has_prefix(e->key, slice_of_string(LINK_PREFIX));
 }
 
-static bool decode_hex(const uint8_t *hex, uint8_t *out, size_t len)
-{
-    for (size_t i = 0; i < len; i++) {
-        int high = hex_value(hex[2 * i]), low = hex_value(hex[2 * i + 1]);
-
-        if (high < 0 || low < 0)
-            return false;
-        out[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
-}
-
 /* ERR_LIMIT ends the search. */
 static enum err verify_candidate(const struct doc_entry *e, void *arg)
 {
     struct link_target *t = arg;
+    const char *key = (const char *)e->key.ptr;
     uint8_t signature[KEY_SIG_LEN];
 
     t->exists =
         entry_is_link(e) &&
-        decode_hex(e->key.ptr + TARGET_AT, t->id.b, NODE_ID_LEN) &&
-        decode_hex(e->key.ptr + SIGNATURE_AT, signature, KEY_SIG_LEN) &&
+        hex_parse(key + TARGET_AT, 2 * NODE_ID_LEN, t->id.b) == ERR_OK &&
+        hex_parse(key + SIGNATURE_AT, 2 * KEY_SIG_LEN, signature) == ERR_OK &&
         key_verify(&e->author, e->key.ptr, SIGNATURE_AT, signature) == ERR_OK;
     return ++t->candidates == CANDIDATES_MAX || t->exists ? ERR_LIMIT : ERR_OK;
 }

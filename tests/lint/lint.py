@@ -116,7 +116,7 @@ LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
 FOREIGN = [
     ("uv.h", r"p2p/base/|p2p/quic/udp|p2p/discovery/"),
     ("raft", r"p2p/raft/"),
-    ("sodium", r"p2p/(crypto|quic|trust)/"),
+    ("sodium", r"p2p/(crypto|quic|trust)/|p2p/base/(base64|hex)\.c$"),
     ("gnutls/", r"(p2p/(crypto|quic)|server/(http|api|nat|origin))/"),
     ("ngtcp2/", r"p2p/quic/"),
     ("intel-ipsec-mb.h", r"p2p/quic/gcm"),

@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/hex.h"
+#include "base/minmax.h"
 #include "store/scan.h"
 #include "store/store_int.h"
 #include "store/views/current_sql.h"
@@ -167,11 +169,9 @@ static void bind_after(const struct find_op *op, sqlite3_stmt *st)
 static void write_cursor(struct find_op *op, sqlite3_stmt *st)
 {
     const uint8_t *key = sqlite3_column_blob(st, 1);
-    size_t len = (size_t)sqlite3_column_bytes(st, 1), n = 0;
+    size_t len = (size_t)sqlite3_column_bytes(st, 1);
+    size_t n = hex_format(key, min_u64(len, KEY_MAX), op->cursor);
 
-    for (size_t i = 0; i < len && i < KEY_MAX; i++)
-        n += (size_t)snprintf(op->cursor + n, sizeof op->cursor - n, "%02x",
-                              key[i]);
     op->cursor[n++] = '.';
     hash_format(&op->items[op->len - 1].hash, op->cursor + n);
 }
@@ -179,18 +179,12 @@ static void write_cursor(struct find_op *op, sqlite3_stmt *st)
 static bool read_cursor(struct find_op *op, const char *text)
 {
     const char *dot = strchr(text, '.');
-    size_t len = dot != NULL ? (size_t)(dot - text) : 1; /* 1: no cursor */
+    size_t len = strcspn(text, ".");
 
-    if (len % 2 != 0 || len / 2 > KEY_MAX ||
+    if (dot == NULL || len / 2 > KEY_MAX ||
+        hex_parse(text, len, op->after_key) != ERR_OK ||
         hash_parse_len(dot + 1, strlen(dot + 1), &op->after) != ERR_OK)
         return false;
-    for (size_t i = 0; i < len / 2; i++) {
-        unsigned byte;
-
-        if (sscanf(text + 2 * i, "%2x", &byte) != 1)
-            return false;
-        op->after_key[i] = (uint8_t)byte;
-    }
     op->after_key_len = len / 2;
     op->has_after = true;
     return true;
