@@ -80,16 +80,11 @@ static bool is_expected(const struct chooser *c, size_t node)
             c->policy->replicas != PLACEMENT_ALL);
 }
 
-static bool ignores_policy(const struct chooser *c, size_t node)
-{
-    return c->image->is_auto && c->roster->nodes[node].ignores_auto;
-}
-
 static void consider_node(struct chooser *c, size_t node)
 {
     bool has = c->states[node] == COPY_SURPLUS;
 
-    if (!is_expected(c, node) || ignores_policy(c, node))
+    if (!is_expected(c, node))
         return;
     if (!has && is_full(c, node))
         c->result.count.full++;
@@ -112,19 +107,7 @@ static void choose_ranked(struct chooser *c, struct placement_pool *pool)
         size_t node = placement_pool_node(pool, i);
 
         if (c->states[node] == COPY_NONE && !r->nodes[node].is_ephemeral &&
-            !r->status[node].is_past_grace && !is_full(c, node) &&
-            !ignores_policy(c, node))
-            choose_node(c, node);
-    }
-}
-
-/* These holders never release their replicas, so no other node needs to replace them. */
-static void choose_ignoring_holders(struct chooser *c)
-{
-    for (size_t i = 0; i < c->image->holders_len; i++) {
-        size_t node = c->image->holders[i];
-
-        if (ignores_policy(c, node) && is_lasting(c, node))
+            !r->status[node].is_past_grace && !is_full(c, node))
             choose_node(c, node);
     }
 }
@@ -136,8 +119,8 @@ static void add_demand(struct chooser *c)
 
     for (size_t node = 0; node < r->len; node++) {
         if (c->image->demand[node] == DEMAND_NONE ||
-            r->nodes[node].is_draining || r->nodes[node].ignores_auto ||
-            r->status[node].is_past_grace || !has_labels(c, node))
+            r->nodes[node].is_draining || r->status[node].is_past_grace ||
+            !has_labels(c, node))
             continue;
         if (c->states[node] == COPY_SURPLUS) {
             c->states[node] = COPY_KEPT;
@@ -204,12 +187,10 @@ static void assign_with_policy(struct chooser *c)
     struct copies_count *count = &a->count;
     size_t replicas = c->policy->replicas;
 
-    if (!c->roster->has_majority && count_lasting(c) >= replicas) {
+    if (!c->roster->has_majority && count_lasting(c) >= replicas)
         choose_holders(c);
-    } else {
-        choose_ignoring_holders(c);
+    else
         choose_ranked(c, pool);
-    }
     count_holders(c);
     if (c->image->demand != NULL)
         add_demand(c);

@@ -15,8 +15,7 @@
  *
  * Under placement by usage (usage.h), the nodes that have a demand for the image are chosen too.
  * They do not take the place of another node, so the ranked replicas never move when VMs start or
- * stop, and nodes of older releases agree about them. Those nodes do not see a policy that only
- * placement by usage sets: they fetch nothing, and their replicas stay and count.
+ * stop.
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
@@ -71,7 +70,6 @@ struct assignment_image {
     /* A consumer reports a copy, as after its demotion. The copy is no replica, but a version that
      * has neither a policy nor a lasting holder gets a replica from it. */
     bool is_on_consumer;
-    bool is_auto; /* `policy` is the minimum of placement by usage */
     /* One enum demand for each node of the roster, or NULL. Requires a policy. */
     const uint8_t *demand;
 };

@@ -1088,17 +1088,7 @@ const char *catalogue_node_labels(const struct catalogue *c,
 {
     const struct catalogue_record *r = catalogue_node_entry(c, NODE_KEY, node);
 
-    return r != NULL ? r->labels : "";
-}
-
-enum node_release catalogue_node_release(const struct catalogue *c,
-                                         const struct node_id *node)
-{
-    const struct catalogue_record *r = catalogue_node_entry(c, NODE_KEY, node);
-
-    if (r == NULL)
-        return NODE_UNREPORTED;
-    return r->follows_rollouts ? NODE_WITH_ROLLOUTS : NODE_WITHOUT_ROLLOUTS;
+    return r != NULL ? r->labels : NULL;
 }
 
 const struct catalogue_record *catalogue_later_policy(const struct catalogue *c,

@@ -78,8 +78,8 @@ struct image {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct hash hash;
     uint64_t size;
-    /* The bytes that a copy occupies, which excludes holes; at most `size`. The entry of an older
-     * node has no such figure, so it equals `size`. */
+    /* The bytes that a copy occupies, which excludes holes; at most `size`. It equals `size` if the
+     * entry has no such figure. */
     uint64_t allocated;
     enum image_format format;
     /* When the version was added, by the clock of the node that added it; "" if unknown. */
@@ -191,7 +191,7 @@ const struct image *catalogue_find(struct catalogue *c, const char *name,
                                    const char *word, bool *is_fixed);
 
 /* The content that was promoted with this target of a channel, or zero if no record names it. A
- * move by version 0.3.0 has no record. */
+ * move that 0.3.0 stored has no record. */
 struct hash catalogue_promoted_hash(const struct catalogue *c, const char *name,
                                     const char *channel,
                                     const struct channel_target *t);
@@ -227,19 +227,9 @@ bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
 const struct image *catalogue_find_hash(struct catalogue *c,
                                         const struct hash *hash);
 
-/* The labels that a node has published (labels.h), or "" if there are none. */
+/* The labels that a node has published (labels.h), or NULL if the node has no entry. */
 const char *catalogue_node_labels(const struct catalogue *c,
                                   const struct node_id *node);
-
-/* What the entry of a node says about its release. A release with rollouts also applies changed
- * labels and drives stages. */
-enum node_release {
-    NODE_UNREPORTED,
-    NODE_WITHOUT_ROLLOUTS,
-    NODE_WITH_ROLLOUTS
-};
-enum node_release catalogue_node_release(const struct catalogue *c,
-                                         const struct node_id *node);
 
 /* `base` is borrowed, and NULL if there is none or after an error. `is_local`: the store has at
  * least a part of the content itself. */

@@ -355,7 +355,7 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
     return copy_strings(r, metadata);
 }
 
-/* Version 0.4.0 stores the content of an unsigned channel only in the history. */
+/* An entry that 0.4.0 wrote has the content of an unsigned channel only in the history. */
 static void read_promoted_hash(const json_t *history, struct channel_target *t)
 {
     struct channel_history h;
@@ -396,10 +396,6 @@ static bool parse_node(struct catalogue_record *r, json_t *metadata)
     r->weight =
         (uint8_t)json_integer_value(json_object_get(metadata, "weight"));
     r->is_full = json_is_true(json_object_get(metadata, "full"));
-    r->follows_auto = json_is_true(json_object_get(metadata, "auto"));
-    r->queries_progress = json_is_true(json_object_get(metadata, "queries"));
-    r->follows_rollouts = json_is_true(json_object_get(metadata, "rollouts"));
-    r->holds_doubts = json_is_true(json_object_get(metadata, "doubts"));
     r->full_from = full_from > 0 ? (uint64_t)full_from : 0;
     snprintf(r->day, sizeof r->day, "%s", day != NULL ? day : "");
     return take_labels(r, json_object_get(metadata, "labels"));

@@ -37,8 +37,7 @@
 #define REMOVAL_KEY "removal/"
 #define DOUBT_KEY "doubt/"
 
-/* The value of a POLICY entry that exempts its version from the LATER entry. Older releases ignore
- * the value as malformed. */
+/* The value of a POLICY entry that exempts its version from the LATER entry. */
 #define NO_POLICY "{\"replicas\":null}"
 
 /* The values of "use" in the entry of a lease, by enum use_kind. */
@@ -114,10 +113,6 @@ struct catalogue_record {
     char spread[IMAGE_WORD_SIZE];   /* POLICY, AUTO, LATER */
     char since[CLOCK_RFC3339_SIZE]; /* LATER: compared with image.added */
     uint64_t unused_after_ms;       /* AUTO */
-    bool follows_auto;              /* NODE: the node applies AUTO entries */
-    bool queries_progress;          /* NODE: the node knows /firn/progress/1 */
-    bool follows_rollouts;          /* NODE: see enum node_release */
-    bool holds_doubts;              /* NODE: the node applies DOUBT entries */
     bool is_full;                   /* NODE: no space for more replicas */
     uint64_t full_from; /* NODE: `is_full` applies from this size on; bytes */
     uint32_t epoch;     /* DRAIN: the membership that is drained */
@@ -314,7 +309,7 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
 bool catalogue_guards(const struct catalogue *c, const struct image *im);
 
 /* The policy of the versions that are added to this name, or NULL. catalogue_put() copies it to
- * the entry of a new version, where older releases see it too. */
+ * the entry of a new version. */
 const struct catalogue_record *catalogue_later_policy(const struct catalogue *c,
                                                       const char *name);
 /* That policy if the version was added after it, or else NULL. It applies while the version has

@@ -1,8 +1,8 @@
 /* The latest moves of one channel, and their stored form.
  *
  * A move has the revisions of the channel's key before and after it. Revisions that do not connect
- * reveal moves without a record, such as those by a node of version 0.3.0. Without a member list,
- * all revisions are 0; the history is then part of the channel's entry, and such a move erases it.
+ * reveal moves without a record, such as those that 0.3.0 stored. Without a member list, all
+ * revisions are 0, and the history is part of the channel's entry.
  *
  * Thread: any; no state. */
 #pragma once

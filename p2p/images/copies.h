@@ -120,7 +120,7 @@ struct copies_place {
     bool is_origin;   /* the image was added on this node */
     bool is_excluded; /* the node lacks the labels that the policy requires */
     bool is_pinned;   /* the node has a pinned copy (pins.h) */
-    bool is_ephemeral, is_draining, ignores_auto;
+    bool is_ephemeral, is_draining;
     enum demand demand;
     /* The download of a replica that the node wants or holds, as the node last reported it. */
     bool has_progress;
@@ -134,8 +134,6 @@ struct copies_place {
 /* This node's running or latest download of this content. Returns false if there is none. */
 bool copies_get_progress(const struct copies *k, const struct hash *hash,
                          struct progress_report *out);
-/* Publish these reports in the node's entry, unless it has them. */
-void copies_report_rollouts(struct copies *k, const struct rollout_reports *l);
 /* List the online nodes whose progress with this version must be queried, because the catalogue
  * does not have it. Returns their number, which is at most `max`. */
 size_t copies_list_queried(struct copies *k, const struct image *im,

@@ -182,13 +182,6 @@ bool copies_get_progress(const struct copies *k, const struct hash *hash,
     return r != NULL;
 }
 
-void copies_report_rollouts(struct copies *k, const struct rollout_reports *l)
-{
-    progress_note_rollouts(&k->progress, l, loop_now_ms(k->cfg.loop));
-    if (k->progress.is_changed && !k->is_reporting)
-        copies_schedule_tick(k, k->progress.due_ms);
-}
-
 static void on_progress_published(enum err e, void *arg)
 {
     struct copies *k = arg;

@@ -151,7 +151,7 @@ void copies_note_full(struct copies *k, uint64_t size)
 
 void copies_check_full(struct copies *k)
 {
-    /* A full node starts no fetch that could fail, and older nodes read only its entry. */
+    /* A full node starts no fetch whose failure would set the flag. */
     if (store_room(k->cfg.store) == 0)
         copies_note_full(k, 0);
     if (!k->is_full || is_nearly_full(k))
@@ -169,14 +169,14 @@ void copies_publish_node(struct copies *k)
 
     survey_format_day(day, 0);
     if (k->is_publishing || !may_publish(k) ||
-        (r != NULL && r->weight == weight && r->follows_auto &&
-         r->queries_progress && r->follows_rollouts && r->holds_doubts &&
-         r->is_full == k->is_full && r->full_from == k->full_from &&
-         strcmp(r->day, day) == 0 && strcmp(r->labels, k->cfg.labels) == 0))
+        (r != NULL && r->weight == weight && r->is_full == k->is_full &&
+         r->full_from == k->full_from && strcmp(r->day, day) == 0 &&
+         strcmp(r->labels, k->cfg.labels) == 0))
         return;
     catalogue_node_key(NODE_KEY, &k->cfg.self, key);
     k->is_publishing = true;
     k->alive++;
+    /* 0.9.0 requires the four constant flags of its peers. */
     copies_write_entry(
         k, key,
         json_pack("{s:s, s:b, s:b, s:b, s:b, s:i, s:b, s:o*, s:o}", "day", day,

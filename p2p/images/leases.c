@@ -1203,26 +1203,24 @@ static void ignore_result(enum err e, void *arg)
 {
 }
 
-/* A holder that runs 0.3.0 knows no overlays, and keeps removed content only for a lease. No holder
- * knows the overlays of a consumer, which therefore leases their bases before they are removed. */
+/* No holder knows the overlays of a consumer, which therefore leases their bases. */
 static void lease_bases(struct leases *l)
 {
-    bool is_consumer = catalogue_is_consumer(l->cfg.catalogue);
     const struct overlay_filter own = {.is_own = true};
     const struct registered_overlay *r;
 
+    if (!catalogue_is_consumer(l->cfg.catalogue))
+        return;
     for (size_t it = 0; (r = next_overlay(l, own, &it)) != NULL;) {
         struct disk_address a = make_address(r->name, r->version, &r->hash);
 
-        if (is_consumer || has_removed_base(l, r))
-            (void)!leases_acquire(l, &a, ignore_result, NULL);
+        (void)!leases_acquire(l, &a, ignore_result, NULL);
     }
 }
 
 void leases_note_overlays(struct leases *l)
 {
-    if (!l->is_stopping && !l->is_closing &&
-        catalogue_is_consumer(l->cfg.catalogue))
+    if (!l->is_stopping && !l->is_closing)
         lease_bases(l);
     leases_reconcile(l);
 }

@@ -28,7 +28,6 @@ struct placement_node {
     uint8_t weight;
     const char *labels; /* one "KEY=VALUE\n" line per label; borrowed */
     bool is_ephemeral, is_draining;
-    bool ignores_auto; /* the node runs a release without placement by usage */
 };
 
 /* Which nodes may hold replicas, and how many replicas are required. */
@@ -46,8 +45,7 @@ struct placement_policy {
 uint8_t placement_weight(uint64_t bytes);
 
 /* The `spread` of a policy that is being set without one: PLACEMENT_SITE or "". `old` is the policy
- * that it replaces, or NULL. The result is stored with the policy, so members of all versions rank
- * alike, and later changes of the cluster move no replica. */
+ * that it replaces, or NULL. The result is stored with the policy, so later changes of the cluster move no replica. */
 const char *placement_default_spread(const struct placement_node *nodes,
                                      size_t len,
                                      const struct placement_policy *policy,

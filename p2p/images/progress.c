@@ -1,7 +1,5 @@
 #include "images/progress.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,8 +11,6 @@
 #define GAP_MIN_MS 900 /* slightly less than the owner's tick */
 #define GAP_PER_NODE_MS 250
 #define RETRY_MS 30000
-#define ROLLOUT_GAP_MS 200 /* a client may be waiting for such a report */
-#define ID_DIGITS 16
 /* The savings of a smaller image are not worth a write. */
 #define REPORTED_MIN_BYTES (1u << 20)
 
@@ -153,7 +149,7 @@ static bool read_figure(const json_t *item, const char *name, uint64_t *out)
     return json_is_integer(figure) && *out <= PROGRESS_FIGURE_MAX;
 }
 
-/* Version 0.3.0 reports no sources. A malformed source does not invalidate the figures. */
+/* The sources are optional. A malformed source does not invalidate the figures. */
 static void read_sources(const json_t *item, struct progress_report *out)
 {
     const json_t *ids = json_object_get(item, "sources");
@@ -176,24 +172,6 @@ static enum progress_state parse_state(const char *name)
     while (state < PROGRESS_STATES && strcmp(name, state_names[state]) != 0)
         state++;
     return state;
-}
-
-static void parse_rollouts(json_t *states, struct rollout_reports *out)
-{
-    const char *id;
-    json_t *name;
-
-    out->len = 0;
-    json_object_foreach(states, id, name)
-    {
-        enum progress_state state = json_is_string(name)
-                                        ? parse_state(json_string_value(name))
-                                        : PROGRESS_STATES;
-
-        if (state < PROGRESS_STATES && out->len < PROGRESS_ROLLOUTS_MAX)
-            out->at[out->len++] =
-                (struct rollout_report){strtoull(id, NULL, 16), state};
-    }
 }
 
 static bool parse_report(const json_t *item, struct progress_report *out)
@@ -227,7 +205,6 @@ void progress_parse(const json_t *value, struct progress_list *out)
     out->len = 0;
     for (size_t i = 0; i < json_array_size(items) && i < PROGRESS_MAX; i++)
         out->len += parse_report(json_array_get(items, i), &out->at[out->len]);
-    parse_rollouts(json_object_get(value, "rollouts"), &out->rollouts);
 }
 
 static const struct progress_list *find_list(const struct catalogue *c,
@@ -253,18 +230,6 @@ const struct progress_report *progress_find(const struct catalogue *c,
                                             const struct hash *hash)
 {
     return find_report(find_list(c, node), hash);
-}
-
-enum progress_state progress_find_rollout(const struct catalogue *c,
-                                          const struct node_id *node,
-                                          uint64_t id)
-{
-    const struct progress_list *l = find_list(c, node);
-
-    for (size_t i = 0; l != NULL && i < l->rollouts.len; i++)
-        if (l->rollouts.at[i].id == id)
-            return l->rollouts.at[i].state;
-    return PROGRESS_RUNNING;
 }
 
 /* ---- reporting ----------------------------------------------------------*/
@@ -336,31 +301,6 @@ static bool begin_change(struct progress_reporter *p)
     return p->pending != NULL;
 }
 
-static bool are_same(const struct rollout_reports *a,
-                     const struct rollout_reports *b)
-{
-    bool is_same = a->len == b->len;
-
-    for (size_t i = 0; is_same && i < a->len; i++)
-        is_same =
-            a->at[i].id == b->at[i].id && a->at[i].state == b->at[i].state;
-    return is_same;
-}
-
-void progress_note_rollouts(struct progress_reporter *p,
-                            const struct rollout_reports *l, uint64_t now_ms)
-{
-    const struct progress_list *list = own_list(p);
-    uint64_t due_ms = max_u64(now_ms, p->taken_ms + ROLLOUT_GAP_MS);
-
-    if ((list != NULL ? are_same(&list->rollouts, l) : l->len == 0) ||
-        !begin_change(p))
-        return;
-    p->pending->rollouts = *l;
-    p->due_ms = p->is_changed ? min_u64(p->due_ms, due_ms) : due_ms;
-    p->is_changed = true;
-}
-
 void progress_note(struct progress_reporter *p, const struct progress_report *r,
                    uint64_t size, size_t fetching, uint64_t now_ms)
 {
@@ -425,22 +365,6 @@ static json_t *json_report(const struct progress_report *r)
         f->total > 0 ? json_integer((json_int_t)f->from_consumers) : NULL);
 }
 
-static json_t *json_rollouts(const struct rollout_reports *l)
-{
-    json_t *states = json_object();
-    char id[ID_DIGITS + 1];
-
-    for (size_t i = 0; i < l->len; i++) {
-        snprintf(id, sizeof id, "%016" PRIx64, l->at[i].id);
-        if (json_object_set_new(
-                states, id, json_string(state_names[l->at[i].state])) != 0) {
-            json_decref(states);
-            return NULL;
-        }
-    }
-    return states;
-}
-
 json_t *progress_format(const struct progress_list *l)
 {
     json_t *items = json_array();
@@ -451,10 +375,7 @@ json_t *progress_format(const struct progress_list *l)
             return NULL;
         }
     }
-    if (l->rollouts.len == 0)
-        return json_pack("{s:o}", "downloads", items);
-    return json_pack("{s:o, s:o}", "downloads", items, "rollouts",
-                     json_rollouts(&l->rollouts));
+    return json_pack("{s:o}", "downloads", items);
 }
 
 json_t *progress_take(struct progress_reporter *p, uint64_t now_ms)

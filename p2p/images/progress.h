@@ -23,9 +23,8 @@ struct catalogue;
 struct transfer_info;
 struct transfer_restored;
 
-#define PROGRESS_MAX 12           /* reports in a node's entry */
-#define PROGRESS_SOURCES_MAX 3    /* sources in a report */
-#define PROGRESS_ROLLOUTS_MAX 128 /* struct rollout_report in an entry */
+#define PROGRESS_MAX 12        /* reports in a node's entry */
+#define PROGRESS_SOURCES_MAX 3 /* sources in a report */
 
 enum progress_state {
     PROGRESS_QUEUED,
@@ -38,7 +37,7 @@ enum progress_state {
     PROGRESS_DISK_ERROR,
     PROGRESS_CANCELLED,
     PROGRESS_REFUSED, /* no attempt is made until the version has a trusted signature */
-    PROGRESS_NO_SPACE, /* only in struct rollout_report */
+    PROGRESS_NO_SPACE, /* only in the host report of a rollout */
     PROGRESS_STATES
 };
 
@@ -65,22 +64,10 @@ struct progress_report {
     struct node_id sources[PROGRESS_SOURCES_MAX];
 };
 
-/* A target has a version of a rollout, or cannot get it. A running download has no such report. */
-struct rollout_report {
-    uint64_t id; /* see rollout_report_id() */
-    enum progress_state state;
-};
-
-struct rollout_reports {
-    size_t len;
-    struct rollout_report at[PROGRESS_ROLLOUTS_MAX];
-};
-
 /* The reports of one node, the latest download first. */
 struct progress_list {
     size_t len;
     struct progress_report at[PROGRESS_MAX];
-    struct rollout_reports rollouts;
 };
 
 const char *progress_state_name(enum progress_state s); /* "queued", ... */
@@ -122,11 +109,6 @@ const struct progress_report *progress_find(const struct catalogue *c,
                                             const struct node_id *node,
                                             const struct hash *hash);
 
-/* The state that a node reports under this id, or PROGRESS_RUNNING if it has no such report. */
-enum progress_state progress_find_rollout(const struct catalogue *c,
-                                          const struct node_id *node,
-                                          uint64_t id);
-
 /* Parse the value of an entry, which is untrusted. Malformed reports are skipped. */
 void progress_parse(const json_t *value, struct progress_list *out);
 
@@ -151,10 +133,6 @@ progress_find_own(const struct progress_reporter *p, const struct hash *hash);
  * report is dropped if memory runs out. */
 void progress_note(struct progress_reporter *p, const struct progress_report *r,
                    uint64_t size, size_t fetching, uint64_t now_ms);
-
-/* Replace all reports about rollouts. They are dropped if memory runs out. */
-void progress_note_rollouts(struct progress_reporter *p,
-                            const struct rollout_reports *l, uint64_t now_ms);
 
 /* If `is_changed` is set, the owner calls this function at `due_ms` and writes the result to the
  * node's entry. Returns a new reference, or NULL if memory runs out. */

@@ -10,8 +10,8 @@
 #include "images/pins.h"
 #include "images/usage.h"
 
-/* A node that has not refreshed its entry for this long is ignored. */
 #define SMALL_CLUSTER 8 /* nodes */
+/* A node that has not refreshed its entry for this long is ignored. */
 #define FORGET_DAYS 7
 #define NEW_IMAGE_MS 5000
 
@@ -86,8 +86,6 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
     bool is_full = is_online && cluster->is_full(&r->node, cluster->arg);
     uint64_t id;
 
-    if (is_online && !is_self && !r->queries_progress)
-        s->queries_progress = false;
     memcpy(&id, r->node.b, sizeof id);
     s->fingerprint +=
         id * (16 * (uint64_t)member.is_consumer +
@@ -105,7 +103,6 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
         &(struct placement_node){.id = r->node,
                                  .weight = r->weight,
                                  .labels = r->labels,
-                                 .ignores_auto = !r->follows_auto && !is_self,
                                  .is_ephemeral = member.is_ephemeral,
                                  .is_draining =
                                      next != NULL &&
@@ -245,7 +242,6 @@ struct assignment survey_image(struct survey *s, const struct image *im)
             .holders = s->holders,
             .holders_len = s->holders_len,
             .is_on_consumer = is_on_consumer,
-            .is_auto = follows_usage && usage_sets_minimum(s->catalogue, im),
             .demand = follows_usage ? s->demand : NULL},
         s->states);
     if (a.count.has_policy)

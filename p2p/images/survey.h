@@ -47,8 +47,8 @@ struct survey {
     struct roster roster;
     size_t self;       /* this node's index in the roster, or ROSTER_NONE */
     size_t unreported; /* members that are not in the roster */
-    /* Running downloads are queried instead of written to the catalogue (progress.h). That needs a
-     * cluster without older nodes. A small cluster writes them, because entries survive a crash. */
+    /* Running downloads are queried instead of written to the catalogue (progress.h). A small
+     * cluster writes them, because entries survive a crash. */
     bool queries_progress;
     /* Changes with every property of the nodes that affects placement, except those that the
      * entries of nodes contain. */

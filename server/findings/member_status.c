@@ -169,8 +169,7 @@ json_t *json_member_report(struct daemon *d, const struct member_report *m)
     const struct host *h = &m->host;
     bool is_connected =
         h->is_self || (h->presence == HOST_ONLINE && may_call(d->node, &h->id));
-    bool lacks_labels = h->role == HOST_CONSUMER &&
-                        h->release == NODE_UNREPORTED &&
+    bool lacks_labels = h->role == HOST_CONSUMER && !h->has_reported &&
                         !hosts_knows_fleet(d->hosts);
     struct addr address;
     bool has_address = hosts_find_address(d->hosts, &h->id, &address);

@@ -67,8 +67,7 @@ static enum err open_configs(struct daemon *d)
     if (e == ERR_OK)
         e = config_followers_new(
             &(struct config_followers_config){d->node, d->kv, d->configs,
-                                              d->hosts, d->reports,
-                                              on_config_news, d},
+                                              d->reports, on_config_news, d},
             &d->config_followers);
     if (e == ERR_OK)
         e = config_cleanup_new(d->node, d->hosts, consensus, d->configs,

@@ -38,7 +38,7 @@ find_successor(struct daemon *d, const struct cluster_member *old)
         if (member_may_replace(m, old) &&
             last_seen_ms < m->since_ms + OVERLAP_FACTOR * dead_ms &&
             hosts_is_online(d->hosts, &m->id) &&
-            hosts_get(d->hosts, &m->id).release != NODE_UNREPORTED)
+            hosts_get(d->hosts, &m->id).has_reported)
             return m;
     return NULL;
 }

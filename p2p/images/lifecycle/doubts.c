@@ -167,10 +167,8 @@ size_t doubt_choose_successor(struct survey *s, const struct doubt *d)
         size_t i = placement_next(pool);
         const struct node_id *id = &s->roster.nodes[i].id;
         const struct roster_status *status = &s->roster.status[i];
-        const struct catalogue_record *entry =
-            catalogue_node_entry(s->catalogue, NODE_KEY, id);
 
-        if (entry == NULL || !entry->holds_doubts || rate_node(s, id) != FIT ||
+        if (rate_node(s, id) != FIT ||
             (status->is_full && d->allocated >= status->full_from))
             continue;
         if (status->is_online)

@@ -1,8 +1,7 @@
 /* The content that was promoted to each channel, and its precedence in a conflict.
  *
- * The key of a channel in Raft has only a version, because released nodes accept no other value. The
- * hash comes from the move in the channel's history that has the same revision. This also binds the
- * moves that version 0.4.0 makes or has made. */
+ * The key of a channel in Raft has only a version. The hash comes from the move in the channel's
+ * history that has the same revision. */
 #include "images/lifecycle/promoted.h"
 
 #include <stdio.h>

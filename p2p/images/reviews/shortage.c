@@ -26,8 +26,7 @@ void copies_describe(const struct image *im, const struct copies_count *count,
                  count->excluded == 1 ? "holds" : "hold");
     if (count->unreported > 0 && count->possible < count->wanted)
         snprintf(unreported, sizeof unreported,
-                 "; %zu %s not reported yet (a report needs free space, "
-                 "and older Firn versions need a restart)",
+                 "; %zu %s not reported yet (a report needs free space)",
                  count->unreported,
                  count->unreported == 1 ? "node has" : "nodes have");
     if (count->has_policy)

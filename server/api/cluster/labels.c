@@ -95,8 +95,6 @@ static void labels_run(void *arg)
         job_finish(&j->job, ERR_UNSUPPORTED);
     else if (!node_is_member(d->node, &j->id))
         job_finish(&j->job, ERR_NOT_FOUND);
-    else if (hosts_get(d->hosts, &j->id).release == NODE_WITHOUT_ROLLOUTS)
-        job_finish(&j->job, ERR_REFUSED);
     else
         kv_edit_start(&j->edit, node_kv_consensus(d->kv));
 }
@@ -125,10 +123,6 @@ static void labels_answered(struct call *c)
         reply_json(c, 200, json_incref(j->result));
     else if (j->job.err == ERR_NOT_FOUND)
         reply_no_member(c);
-    else if (j->job.err == ERR_REFUSED)
-        reply_problem(c, PROBLEM_CLUSTER_REFUSED,
-                      "The node runs an older version of Firn, which takes its "
-                      "labels only from node.labels. Upgrade that node.");
     else if (j->job.err == ERR_INVALID)
         reply_invalid(c, "/labels",
                       "the changed labels of a node must not exceed %d bytes",

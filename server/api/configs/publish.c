@@ -21,7 +21,6 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/configs/configs.h"
-#include "server/api/configs/legacy.h"
 #include "server/api/folders/tar_upload.h"
 #include "server/api/long_poll.h"
 #include "server/api/rollouts/view.h"
@@ -41,8 +40,6 @@
 #define REPORTED_MS 10000
 #define DEFAULT_SETTLE_MS 10000
 #define DEFAULT_STAGE_TIMEOUT_MS 300000
-/* Members with an older release hold no staged revision, so it waits only this long for a replica. */
-#define MIXED_WAIT_MS 5000
 /* The counters of twin jobs, which are times, differ by less than this. */
 #define TWIN_MS 60000
 #define MESSAGE_RULE "the message must be one line of at most 200 bytes"
@@ -309,9 +306,7 @@ static bool is_settled(struct long_poll *p)
     config_replicas_survey(d->config_replicas);
     count = config_replicas_count(d->config_replicas, c,
                                   &j->change.record.at[0].hash);
-    return count.is_elsewhere || !count.has_candidate ||
-           (c->stored.current > 0 && legacy_has_member_without_stages(d) &&
-            clock_wall_ms() > j->revision.published_ms + MIXED_WAIT_MS);
+    return count.is_elsewhere || !count.has_candidate;
 }
 
 /* The response describes this request's revision, even if a later one exists by now. */

@@ -142,11 +142,6 @@ static const char *reason_of_usage(const struct copies_place *p, bool is_auto,
         p->is_excluded || p->is_guarded ||
         (p->is_pinned && p->state == COPY_NONE))
         return NULL;
-    if (is_auto && p->ignores_auto)
-        return is_holder(p) ? "this node runs an older version of Firn, which "
-                              "keeps its replica regardless of usage"
-                            : "this node runs an older version of Firn, which "
-                              "does not place replicas by usage";
     if (p->demand != DEMAND_NONE)
         return reason_of_demand(p, has_source);
     if (!is_auto)

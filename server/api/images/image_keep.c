@@ -163,10 +163,8 @@ static json_t *list_unreported(const struct daemon *d)
 
     survey_nodes(copies_survey(d->copies));
     for (size_t i = 0; i < r->len; i++)
-        if (!r->status[i].is_online || r->nodes[i].ignores_auto)
-            list = push_unreported(list, d, &r->nodes[i].id,
-                                   r->status[i].is_online ? "old_version"
-                                                          : "offline");
+        if (!r->status[i].is_online)
+            list = push_unreported(list, d, &r->nodes[i].id, "offline");
     for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;) {
         struct host h = hosts_get(d->hosts, &m->id);
 

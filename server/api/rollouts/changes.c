@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "server/api/auth/login.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
@@ -18,7 +17,6 @@
 #include "server/fleet/rollout/rules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/node/level.h"
 
 #define DEFAULT_TIMEOUT_MS 1800000
 
@@ -89,7 +87,7 @@ static void change_preload(const struct rollout_change_job *j,
     }
 }
 
-/* Jobs for the same content share a release. A leader of 0.5.0 would not record its outcome. */
+/* Jobs for the same content share a release. */
 static void join_release(const struct rollout_change_job *j,
                          struct rollout_rule *rule)
 {
@@ -99,8 +97,7 @@ static void join_release(const struct rollout_change_job *j,
         rollout_rule_choose(rule, j->job.daemon->images, j->view.version).image;
     struct release *r = &rule->release;
 
-    if (im == NULL ||
-        !node_level_is_reached(j->job.node, FEATURE_LEVEL_RELEASES))
+    if (im == NULL)
         return;
     if (r->state == RELEASE_RUNNING && hash_equal(&r->hash, &im->hash))
         (void)release_repeat(r, &plan, NULL, 0);
@@ -341,7 +338,7 @@ static void read_where(struct json_in *in, struct rollout_change_job *j)
 static void read_preload(struct json_in *in, struct rollout_change_job *j)
 {
     const char *version = json_in_text(in, "preload");
-    /* `firn images promote` sends these parameters instead of the field, which 0.6.0 would reject. */
+    /* `firn images promote` sends these parameters instead of the field. */
     bool is_promotion = *j->view.version != '\0' &&
                         uri_param(&in->call->uri, "stage_timeout") != NULL;
 

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "images/labels.h"
 #include "server/api/rollouts/warnings.h"
 #include "server/daemon.h"
@@ -17,7 +16,6 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
-#include "server/node/level.h"
 
 static bool is_image(const struct rollout_rule *rule)
 {
@@ -52,7 +50,7 @@ json_t *json_release(const struct release *r)
         "cause", r->state == RELEASE_HALTED ? json_string(r->cause) : NULL);
 }
 
-/* Followers of every version report a refusal as a failure that begins with one of these phrases. */
+/* Followers report a refusal as a failure that begins with one of these phrases. */
 static bool is_refusal(const struct config_report *r)
 {
     struct slice error = slice_of_string(r->error);
@@ -148,20 +146,15 @@ static json_t *json_summary(const struct rollout_rule *rule,
                         json_u64(s->ignored)));
 }
 
-/* A member of 0.5.0 does not report its jobs. One may be waiting unless the preload has ended. */
 static json_t *json_attendance(const struct rollouts *r,
                                const struct rollout_rule *rule,
                                const struct rollout_status *s)
 {
     uint64_t age_ms = s->is_preload ? attendance_age_ms(r, rule) : UINT64_MAX;
-    bool may_wait =
-        s->is_preload && age_ms == UINT64_MAX &&
-        !node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES) &&
-        s->counts[TARGET_FAILED] == 0 && s->counts[TARGET_DONE] < s->len;
 
     return json_pack("{s:b, s:b, s:o}", "promotion",
                      s->is_preload && !rule->preload.is_standalone, "attended",
-                     age_ms < ATTENDANCE_MS || may_wait, "polled_ms",
+                     age_ms < ATTENDANCE_MS, "polled_ms",
                      age_ms != UINT64_MAX ? json_u64(age_ms) : json_null());
 }
 
@@ -316,8 +309,7 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
             json_merge(json_summary(&v->rule, &s, v->terms, &out->outcome),
                        json_pack("{s:O, s:b, s:o}", "targets", targets,
                                  "confirmed", (int)v->is_confirmed, "warnings",
-                                 json_rollout_warnings(v->daemon->rollouts, &s,
-                                                       v->rule.is_background)));
+                                 json_rollout_warnings(&s)));
     if (is_image(&v->rule)) {
         out->json = json_merge(
             out->json, json_attendance(v->daemon->rollouts, &v->rule, &s));

@@ -4,13 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
 #include "server/fleet/configurations/followers.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/walk.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 
 struct config_cleanup {
@@ -76,8 +74,7 @@ static bool is_needed(struct kv_walk *w, const struct kv_entry *entry)
         return true;
     of = configs_find(c->configs, key.name);
     if (key.kind == CONFIG_KEY_REPORT && of != NULL && of->stored.len > 0 &&
-        is_offline_consumer(c, &key.node) &&
-        node_level_is_reached(c->node, FEATURE_LEVEL_RELEASES))
+        is_offline_consumer(c, &key.node))
         store_last_report(c, &key, entry);
     return node_is_member(c->node, &key.node) &&
            (key.kind == CONFIG_KEY_REPORT ||

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/map.h"
 #include "server/fleet/configurations/verify.h"
 #include "server/fleet/hosts/hosts.h"
@@ -13,7 +12,6 @@
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/kv/receipts.h"
 #include "server/fleet/kv/walk.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 
 /* Each round has a winner, so this many publishers can compete. */
@@ -441,16 +439,11 @@ static void write_record(enum err e, void *arg)
     if (c == NULL)
         c = &absent;
     x->record = c->stored;
-    if (node_level_is_reached(x->configs->cfg.node, FEATURE_LEVEL_DIGESTS))
-        x->record.used = x->configs->leader_revision / KV_REVISIONS_LOST *
-                         CONFIG_REVISIONS_LOST;
+    x->record.used =
+        x->configs->leader_revision / KV_REVISIONS_LOST * CONFIG_REVISIONS_LOST;
     if (e == ERR_OK)
         e = x->edit(x, &x->record);
     config_record_settle(&x->record);
-    /* A leader of 0.5.0 drives only stages. */
-    if (!x->record.release.is_staged &&
-        !node_level_is_reached(x->configs->cfg.node, FEATURE_LEVEL_RELEASES))
-        x->record.release.state = RELEASE_NONE;
     if (e == ERR_OK && c->stored.len == 0 &&
         count_configurations(x->configs) >= CONFIGS_MAX)
         e = ERR_REFUSED;

@@ -6,16 +6,12 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "base/feature_level.h"
 #include "base/loop.h"
 #include "base/minmax.h"
-#include "server/fleet/configurations/legacy.h"
-#include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/follow.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/release/reports.h"
 #include "server/fleet/release/stages.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 
 /* A report that differs only in the output of a command is stored at most this often. That output
@@ -70,11 +66,8 @@ bool config_followers_update(const struct config_followers *f, const char *name,
 {
     struct config_report live;
 
-    if (!read_host_report(f, name, node, r->path, &live))
-        return false;
-    r->is_outdated |=
-        r->is_legacy && live.is_legacy && !config_report_is_live(r);
-    if (!config_report_is_live(r))
+    if (!config_report_is_live(r) ||
+        !read_host_report(f, name, node, r->path, &live))
         return false;
     live.reported_ms =
         config_report_repeats(&live, r)
@@ -223,18 +216,15 @@ bool config_followers_must_store(const struct config_followers *f,
                                  const struct config_report *r,
                                  const struct config_report *old)
 {
-    const struct node *n = f->cfg.node;
-
     if (r->is_once != old->is_once || r->knows_stages != old->knows_stages ||
-        r->is_stopped != old->is_stopped || old->is_legacy ||
+        r->is_stopped != old->is_stopped ||
         r->is_outdated != old->is_outdated ||
         r->has_presence != old->has_presence ||
         r->is_on_trial != old->is_on_trial ||
         config_report_is_live(r) != config_report_is_live(old))
         return true;
     if (config_report_is_live(r) && r->failed == 0 && old->failed == 0 &&
-        node_is_consumer(n, &f->self) &&
-        node_level_is_reached(n, FEATURE_LEVEL_RELEASES))
+        node_is_consumer(f->cfg.node, &f->self))
         return false;
     return !config_report_repeats(r, old) ||
            (strcmp(r->error, old->error) != 0 &&
@@ -246,9 +236,7 @@ static bool send_report(struct config_followers *f, const char *name,
                         const struct config_report *r)
 {
     char key[CONFIG_KEY_SIZE];
-    char *value = config_report_is_live(r) || r->is_legacy
-                      ? config_report_format(r)
-                      : NULL;
+    char *value = config_report_is_live(r) ? config_report_format(r) : NULL;
     bool is_sent;
 
     config_report_key(name, &f->self, r->path, key);
@@ -282,7 +270,6 @@ static void assign_event(const struct config_followers *f, const char *name,
 bool config_followers_take(struct config_followers *f, const char *name,
                            struct config_report *r)
 {
-    const struct configuration *c = configs_find(f->cfg.configs, name);
     struct own_report *own = find_own(f, name, r->path);
     struct config_report live = *r;
     bool may_need_write;
@@ -293,9 +280,6 @@ bool config_followers_take(struct config_followers *f, const char *name,
     }
     r->is_checked = false;
     r->is_on_trial &= r->is_stopped;
-    if (c != NULL && config_report_is_live(r) &&
-        !node_level_is_reached(f->cfg.node, FEATURE_LEVEL_RELEASES))
-        r->applied = legacy_applied_number(&f->cfg, &c->stored, r);
     may_need_write =
         own == NULL || config_followers_must_store(f, r, &own->report);
     live.reported_ms = 0;
@@ -333,17 +317,6 @@ void config_followers_note_presence(struct config_followers *f,
         presume_stopped(f, own, false);
 }
 
-/* A host report for a legacy key shows the members that the node has been upgraded. */
-static void report_legacy(struct config_followers *f,
-                          const struct own_report *own)
-{
-    char key[CONFIG_KEY_SIZE];
-
-    config_report_key(own->name, &f->self, own->report.path, key);
-    if (host_reports_find(f->cfg.reports, &f->self, key) == NULL)
-        (void)send_report(f, own->name, &own->report);
-}
-
 void config_followers_tick(struct config_followers *f, uint64_t period_ms)
 {
     for (size_t i = 0; f->keys != NULL && i < f->current.len; i++) {
@@ -352,12 +325,7 @@ void config_followers_tick(struct config_followers *f, uint64_t period_ms)
         if (own->report.is_once || own->absent_ms >= RELEASE_SILENCE_MS)
             continue;
         own->absent_ms += period_ms;
-        if (own->absent_ms < RELEASE_SILENCE_MS)
-            continue;
-        /* A follower of this version would have replaced that key. */
-        if (own->report.is_legacy)
-            report_legacy(f, own);
-        else
+        if (own->absent_ms >= RELEASE_SILENCE_MS)
             presume_stopped(f, own, true);
     }
 }

@@ -1,8 +1,8 @@
 /* Reads and stores the reports of followers (report.h).
  *
- * Each write of a key reaches every node. From FEATURE_LEVEL_RELEASES on, a consumer therefore writes
- * its key only if a follower appears, stops, fails or recovers. Its other reports reach only the full
- * members, and the leader stores the last one when the consumer goes offline (cleanup.h).
+ * Each write of a key reaches every node. A consumer therefore writes its key only if a follower
+ * appears, stops, fails or recovers. Its other reports reach only the full members, and the leader
+ * stores the last one when the consumer goes offline (cleanup.h).
  *
  * A follower with `has_presence` keeps a request to its node open. If that request is missing for
  * RELEASE_SILENCE_MS, the node sends one host report that the follower has stopped.
@@ -18,13 +18,11 @@
 
 struct config_followers;
 struct host_reports;
-struct hosts;
 
 struct config_followers_config {
     struct node *node; /* borrowed, like every pointer here */
     struct node_kv *kv;
     const struct configs *configs;
-    struct hosts *hosts;
     struct host_reports *reports;
     /* As in struct configs_config, for the outcomes that change no key. */
     void (*news)(enum config_news news, const char *name, uint64_t revision,
@@ -87,8 +85,8 @@ bool config_followers_must_store(const struct config_followers *f,
 /* Call this at each tick while the follower's request is open. Unknown followers are ignored. */
 void config_followers_note_presence(struct config_followers *f,
                                     const char *name, const char *path);
-/* Report the followers that are absent, or have not reported since the node's upgrade. `period_ms`
- * is the nominal time between two calls, so a pause of the node does not count as an absence. */
+/* Report the followers that are absent. `period_ms` is the nominal time between two calls, so a
+ * pause of the node does not count as an absence. */
 void config_followers_tick(struct config_followers *f, uint64_t period_ms);
 
 /* With regard to the current revision of each follower's configuration. */

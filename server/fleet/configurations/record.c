@@ -175,7 +175,7 @@ static bool parse_staged(const json_t *staged, uint64_t current,
            release_parse(staged, true, &out->release);
 }
 
-/* Malformed stages are ignored, as older releases ignore all stages. */
+/* Malformed stages are ignored, so that the current revision stays readable. */
 enum err config_record_parse(struct slice value, struct config_record *out)
 {
     json_auto_t *root = stored_load(value);

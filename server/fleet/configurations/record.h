@@ -30,7 +30,7 @@
 #define CONFIG_HISTORY 10 /* revisions that are kept */
 #define CONFIG_REVISION_MAX (UINT64_C(1) << 53)
 /* A recovery may have lost revisions that hosts still run, so the numbers continue after the next
- * multiple of this step. The gap requires FEATURE_LEVEL_DIGESTS. */
+ * multiple of this step. */
 #define CONFIG_REVISIONS_LOST 1000000
 #define CONFIG_MESSAGE_MAX 200 /* bytes */
 
@@ -71,7 +71,7 @@ struct config_revision {
     uint64_t number;
     struct hash hash; /* of the collection */
     bool is_file;
-    bool has_file_hash; /* only with `is_file`; 0.3.0 omits it */
+    bool has_file_hash; /* only with `is_file`; records of 0.3.0 lack it */
     struct hash
         file_hash; /* unlike `hash`, it is independent of the file's name */
     unsigned mode; /* of the folder, or of the single file */
@@ -108,8 +108,8 @@ struct config_record {
     size_t len;                                /* 0: deleted */
     struct config_revision at[CONFIG_HISTORY]; /* newest first */
     /* The index of the current revision. If it is not 0, at[0] is staged, and the revisions
-     * in between are abandoned. Versions before 0.5.0 see none of those. In the record that a node
-     * serves, the index equals `len` if the node refuses the current revision. */
+     * in between are abandoned. In the record that a node serves, the index equals `len` if the
+     * node refuses the current revision. */
     size_t current;
     struct release release; /* of at[0] */
     bool is_amended;        /* the latest write has added no revision */

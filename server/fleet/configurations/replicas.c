@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "images/labels.h"
@@ -14,7 +13,6 @@
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
 #include "server/fleet/hosts/hosts.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 #include "store/named/hold_kinds.h"
 #include "transfers/hold.h"
@@ -238,10 +236,9 @@ static bool has_source(struct config_replicas *k, struct replica *r,
 
 /* ---- placement ------------------------------------------------------------*/
 
-/* The releases that lack placement by usage also lack configurations. */
 static bool can_hold(const struct roster *r, size_t node)
 {
-    return !r->nodes[node].ignores_auto && !r->nodes[node].is_draining;
+    return !r->nodes[node].is_draining;
 }
 
 static bool has_space(const struct roster *r, size_t node, uint64_t bytes)
@@ -249,8 +246,7 @@ static bool has_space(const struct roster *r, size_t node, uint64_t bytes)
     return !r->status[node].is_full || bytes < r->status[node].full_from;
 }
 
-/* Releases before 0.5.0 know no sites, and must agree about the first CONFIG_REPLICAS members. Sites
- * therefore add members, and replace none. */
+/* Sites add members to the first CONFIG_REPLICAS, and replace none. */
 #define CHOSEN_MAX (2 * CONFIG_REPLICAS)
 
 struct chosen {
@@ -379,7 +375,7 @@ void config_replicas_survey(struct config_replicas *k)
     survey_nodes(k->cfg.survey);
 }
 
-/* The roster lacks a member that has just joined, and can lack one of an older release. */
+/* The roster lacks a member that has just joined, or that runs libfirn. */
 struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
                                                   const struct hash *hash)
@@ -394,10 +390,7 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
         bool is_self = node_id_equal(&m->id, &n->key.id);
         bool is_online =
             !m->is_consumer && hosts_is_online(k->cfg.hosts, &m->id);
-        bool is_able =
-            node != ROSTER_NONE
-                ? can_hold(roster, node)
-                : !node_level_is_below(n, &m->id, FEATURE_LEVEL_FLEET);
+        bool is_able = node == ROSTER_NONE || can_hold(roster, node);
         bool holds = is_online &&
                      config_holding_has(configuration_holding(c, &m->id), hash);
 

@@ -53,7 +53,7 @@ bool config_report_repeats(const struct config_report *a,
            strncmp(a->error, b->error, strcspn(a->error, "\n") + 1) == 0;
 }
 
-/* A number alone is ambiguous: a recovery, or a member of 0.4.0, can use it again. */
+/* A number alone is ambiguous: a recovery can use it again. */
 static bool reaches_goal(uint64_t number, const struct hash *hash,
                          const struct config_goal *goal)
 {
@@ -103,8 +103,8 @@ static const char *explain_pending(const struct config_report *r,
     if (r->is_stopped)
         return "its `firn follow` has stopped";
     if (is_staged && !r->knows_stages)
-        return "it has an older version of Firn, and gets the revision after "
-               "the last stage";
+        return "its follower does not support stages, and gets the revision "
+               "after the last stage";
     if (is_staged && release_stage_of(&record->release, &t->node) == 0)
         return "its stage has not started";
     if (t->is_stalled)
@@ -214,6 +214,8 @@ enum err config_report_parse(struct slice value, struct config_report *out)
         .is_quiet = stored_flag(root, "quiet"),
         .reported_ms = stored_number(root, "time"),
         .announced_ms = stored_number(root, "announced")};
+    /* A follower that was restarted since then would have replaced the key. */
+    out->is_outdated |= out->is_legacy && !out->is_once;
     stored_line(root, "path", out->path, sizeof out->path);
     config_report_set_error(out, stored_string(root, "error"));
     return out->path[0] != '\0' ? ERR_OK : ERR_PARSE;
@@ -249,7 +251,7 @@ char *config_report_format(const struct config_report *r)
         "checked", format_flag(r->is_checked), "stopped",
         format_flag(r->is_stopped), "quiet", format_flag(r->is_quiet),
         "presence", format_flag(r->has_presence), "outdated",
-        r->is_legacy ? NULL : json_boolean(r->is_outdated), "announced",
+        json_boolean(r->is_outdated), "announced",
         r->announced_ms != 0 ? json_integer((json_int_t)r->announced_ms)
                              : NULL));
 }

@@ -14,7 +14,7 @@
 #define CONFIG_ERROR_MAX 2000 /* bytes */
 
 enum follower_health {
-    FOLLOWER_UNREPORTED, /* by a version before 0.6.0 */
+    FOLLOWER_UNREPORTED, /* the field is optional */
     FOLLOWER_NO_CHECK,
     FOLLOWER_UNKNOWN,
     FOLLOWER_UP,
@@ -40,9 +40,8 @@ struct config_report {
     bool
         has_presence; /* it keeps a request open while it runs; see followers.h */
     bool is_outdated; /* its program is older than its node */
-    bool
-        is_legacy; /* stored by a node before 0.6.0, so without `is_outdated` */
-    bool is_quiet; /* another copy of the report has caused its event */
+    bool is_legacy;   /* it was read from a key of 0.5.0 or earlier */
+    bool is_quiet;    /* another copy of the report has caused its event */
     char error[CONFIG_ERROR_MAX + 1];
     uint64_t reported_ms; /* wall clock */
     /* Only in a host report: when its own node announced `applied`; wall clock. 0: the node has not

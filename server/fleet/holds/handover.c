@@ -12,7 +12,6 @@
 
 #include "base/array.h"
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/text.h"
@@ -74,14 +73,6 @@ static void start_round(struct holds *h);
 static uint64_t now_ms(const struct holds *h)
 {
     return loop_now_ms(h->cfg.node->loop);
-}
-
-bool handover_has_old_members(const struct holds *h)
-{
-    const struct node *n = h->cfg.node;
-
-    return n->cluster.now != NULL &&
-           members_level(n->cluster.now->members) < FEATURE_LEVEL_RELEASES;
 }
 
 static bool is_told(const struct holds *h)
@@ -311,8 +302,7 @@ static enum err add_candidate(struct handover_round *r,
                                        : LOSS_COPYING;
     hold_format_name(reason, &subject, c->loss.name);
     /* A catalogue that lacks the drain also lacks the new replicas, so the members are asked. */
-    if (kind == HOLD_IMAGE && is_told(r->holds) &&
-        !handover_has_old_members(r->holds))
+    if (kind == HOLD_IMAGE && is_told(r->holds))
         c->is_open = c->is_fixed = true;
     /* Each node sets these tags by itself, so an earlier one is as good. */
     if (kind == HOLD_IMAGE || kind == HOLD_BASE)

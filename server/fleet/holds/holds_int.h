@@ -53,8 +53,6 @@ void handover_serve(struct holds *h, struct exchange *x,
                     const struct node_id *peer, struct slice request);
 /* Is this node draining, according to its catalogue or to another member? */
 bool handover_is_draining(const struct holds *h);
-/* May a member run 0.5.0, which neither renames tags nor confirms replicas? */
-bool handover_has_old_members(const struct holds *h);
 /* Start a round if one is due, and answer the requests that have waited long enough. */
 void handover_tick(struct holds *h);
 

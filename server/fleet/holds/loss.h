@@ -24,7 +24,8 @@ struct holds;
     X(PENDING, "pending")   /* it has not responded or finished yet */         \
     X(CONSUMER, "consumer") /* it was not asked */                             \
     X(OFFLINE, "offline")                                                      \
-    X(UNSUPPORTED, "unsupported") /* it runs an older release, or libfirn */
+    X(UNSUPPORTED,                                                             \
+      "unsupported") /* it runs libfirn, or this node is a consumer */
 enum loss_inventory {
 #define LOSS_INVENTORY_ENUM(name, text) INVENTORY_##name,
     LOSS_INVENTORIES(LOSS_INVENTORY_ENUM)
@@ -83,7 +84,7 @@ void loss_report(struct holds *h, const struct node_id *node,
                  void *arg);
 void loss_report_free(struct loss_report *r); /* may be NULL */
 
-/* "none", "copying", "blocked" or "done". A member that is offline or runs an older release can be done
+/* "none", "copying", "blocked" or "done". A member that is offline or runs libfirn can be done
  * without an inventory. */
 const char *loss_drain_state(const struct loss_report *r);
 /* Is the report confirmed and empty? */

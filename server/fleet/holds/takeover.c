@@ -207,8 +207,7 @@ static enum drain_answer answer_reason(const struct takeover_request *rq,
                    ? ANSWER_HELD
                    : ANSWER_MISSING;
     /* Without a tag, the content would be pruned. The member offers it under another one. */
-    if (rq->kinds[i] == HOLD_TAG && r->kind != REASON_TAG &&
-        !handover_has_old_members(rq->holds))
+    if (rq->kinds[i] == HOLD_TAG && r->kind != REASON_TAG)
         return ANSWER_CONFLICT;
     if (standing == STANDING_COPY || standing == STANDING_MISSING)
         return answer_missing(rq, r, standing == STANDING_COPY, copied);

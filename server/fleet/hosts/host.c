@@ -91,9 +91,9 @@ static void merge_labels(const struct host_sources *s, struct host *h)
 
     if (labels == NULL && !(s->are_reports_stale && has_current_entry))
         labels = parse_reported_labels(s->reported_labels);
-    h->release = labels != NULL ? NODE_WITH_ROLLOUTS : s->catalogue_release;
     if (labels == NULL)
         labels = s->catalogue_labels;
+    h->has_reported = labels != NULL;
     h->labels.published = labels != NULL ? labels : "";
     h->labels.changes = s->label_changes != NULL ? s->label_changes : "";
 }
@@ -108,7 +108,7 @@ static void merge_site(const struct presence_entry *record, struct host *h)
         site = host_find_label(h, "rack", &len);
     if (site != NULL)
         utf8_copy_text(h->site, sizeof h->site, site, len);
-    else if (h->release == NODE_UNREPORTED &&
+    else if (!h->has_reported &&
              !label_changes_has_key(h->labels.changes, "site"))
         memcpy(h->site, record->site, sizeof h->site);
 }

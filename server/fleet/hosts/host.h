@@ -9,7 +9,6 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "crypto/id.h"
-#include "images/catalogue.h"
 #include "peers/peers_limits.h"
 #include "store/cache_stats.h"
 
@@ -49,9 +48,9 @@ struct host {
     uint64_t last_seen_ms; /* local wall clock; 0: never */
 
     char version[NODE_NAME_MAX + 1]; /* "0.1.0" */
-    /* NODE_UNREPORTED: its labels are unknown too, apart from an administrator's changes. */
-    enum node_release release;
 
+    /* Until it has, its labels are unknown, apart from an administrator's changes. */
+    bool has_reported;
     struct {
         const char *published, *changes;
     } labels;                     /* private and borrowed; see host_labels() */
@@ -97,7 +96,6 @@ struct host_sources {
     bool are_reports_stale; /* this consumer has not fetched them recently */
 
     const char *catalogue_labels;
-    enum node_release catalogue_release;
     const char *label_changes; /* in Raft; valid, as in node/labels.h */
 };
 

@@ -139,9 +139,7 @@ static void read_attached(const struct hosts *k, struct host_sources *s)
     /* A lookup in the catalogue costs the most, and the report would prevail. */
     if (labels != NULL && (!s->are_reports_stale || s->is_out_of_view))
         return;
-    s->catalogue_release = catalogue_node_release(k->catalogue, &s->id);
-    if (s->catalogue_release != NODE_UNREPORTED)
-        s->catalogue_labels = catalogue_node_labels(k->catalogue, &s->id);
+    s->catalogue_labels = catalogue_node_labels(k->catalogue, &s->id);
 }
 
 /* ---- one host -------------------------------------------------------------*/

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 
 #include "base/err.h"
+#include "images/catalogue.h"
 #include "server/fleet/hosts/host.h"
 
 struct addr;

@@ -1,7 +1,6 @@
 #include "server/fleet/hosts/placement_inputs.h"
 
 #include "base/disk_monitor.h"
-#include "base/feature_level.h"
 #include "server/fleet/hosts/hosts_int.h"
 #include "server/fleet/hosts/presence.h"
 #include "server/node/node.h"
@@ -36,9 +35,7 @@ static bool get_member(const struct node_id *id, struct survey_member *out,
         return false;
     out->epoch = m->epoch;
     out->is_consumer = m->is_consumer;
-    out->is_ephemeral =
-        m->is_ephemeral &&
-        members_level(n->cluster.now->members) >= FEATURE_LEVEL_FLEET;
+    out->is_ephemeral = m->is_ephemeral;
     return true;
 }
 

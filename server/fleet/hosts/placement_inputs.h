@@ -1,5 +1,5 @@
 /* The state of hosts for the placement of replicas. These callbacks bypass the merge: all members
- * must compute the same placement, so its inputs change only with a feature level.
+ * must compute the same placement, also during a rolling upgrade, so its inputs must not change.
  *
  * Thread: the loop. */
 #pragma once

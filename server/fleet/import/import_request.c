@@ -67,8 +67,8 @@ bool import_is_sums_url(const char *checksum)
  * therefore shares only the result of a request that it could have made itself: the same
  * URL, with its credentials and headers, under the same rule for hosts.
  *
- * An import that may extract a disk must not share the archive that a plain file or version
- * 0.3.0 keeps. A file that is named like a disk needs no such distinction, because every
+ * An import that may extract a disk must not share the archive that a plain file or an import
+ * by 0.3.0 keeps. A file that is named like a disk needs no such distinction, because every
  * import that unpacks it also extracts.
  *
  * The history of a node includes results that it took from other members. First-hand imports

@@ -139,7 +139,7 @@ static bool parse_hosts(const json_t *list, json_int_t max,
     return true;
 }
 
-/* The stages of 0.5.0 have no identity and no tolerance. */
+/* Stages that 0.5.0 stored have no identity and no tolerance. */
 bool release_parse(const json_t *v, bool is_staged, struct release *out)
 {
     const uint64_t max_ms = PLAN_TIME_MAX_S * UINT64_C(1000);

@@ -27,7 +27,7 @@
     512 /* further nodes get the content after the stages */
 
 enum release_state {
-    RELEASE_NONE, /* no outcome is recorded, as below FEATURE_LEVEL_RELEASES */
+    RELEASE_NONE, /* no outcome is recorded, as in keys from before 0.6.0 */
     RELEASE_RUNNING,
     RELEASE_PAUSED,
     RELEASE_HALTED,

@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/loop.h"
 #include "base/map.h"
 #include "base/minmax.h"
@@ -22,7 +21,6 @@
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/release/report_file.h"
 #include "server/node/exchange.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 #include "store/store.h"
 
@@ -270,21 +268,13 @@ void host_reports_update(struct host_reports *k, const char *key,
         (void)!host_reports_put(k, key, (struct slice){0});
 }
 
-/* A node that was downgraded cannot withdraw its reports. */
-static bool can_report(const struct node *n, const struct node_id *id)
-{
-    return node_is_member(n, id) &&
-           (node_level_is_reached(n, FEATURE_LEVEL_RELEASES) ||
-            !node_level_is_below(n, id, FEATURE_LEVEL_RELEASES));
-}
-
 const struct host_report *host_reports_find(const struct host_reports *k,
                                             const struct node_id *node,
                                             const char *key)
 {
     const struct stored_set *s = map_get(&k->sets, node);
     const struct report_entry *r =
-        s != NULL && (s == k->own || can_report(k->node, node))
+        s != NULL && (s == k->own || node_is_member(k->node, node))
             ? report_set_find(&s->set, key)
             : NULL;
 
@@ -326,9 +316,7 @@ static struct report_peer *ensure_peer(struct host_reports *k,
 
 static bool is_available(const struct host_reports *k, const struct node_id *id)
 {
-    return is_self(k, id) ||
-           (node_is_online(k->node, id) &&
-            !node_level_is_below(k->node, id, FEATURE_LEVEL_RELEASES));
+    return is_self(k, id) || node_is_online(k->node, id);
 }
 
 struct collector_choice {

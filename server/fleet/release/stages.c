@@ -467,7 +467,7 @@ bool release_step(struct release *r, struct release_timer *timer,
     if (r->is_staged && count_hosts(targets, len, true) == 0 &&
         others + count_hosts(targets, len, false) > 0) {
         halt(r, "No follower can take part in stages, because each runs with "
-                "--once or has an older version of Firn.");
+                "--once or does not support them.");
         return true;
     }
     /* Without a time to settle, the first check after the change would be the only one. */

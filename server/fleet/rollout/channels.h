@@ -6,7 +6,6 @@
  *     firn/channels/NAME/CHANNEL = VERSION        "" if the channel was deleted
  *     firn/channels/NAME/+CHANNEL/VERSION         the signed target (images/channel_target.h)
  *
- * Version 0.3.0 accepts only a version as the value of the first key, and ignores the second key.
  * The "+" sorts a signature before its channel. A signed move first writes the signature, and then
  * moves the channel with a compare-and-set, so no reader sees the move unsigned. After a signed
  * move or a deletion, the older signatures are deleted: each move that could still use one will fail

@@ -9,16 +9,12 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "images/copies.h"
 #include "images/holders.h"
 #include "images/labels.h"
-#include "server/fleet/rollout/legacy.h"
 #include "server/fleet/rollout/rules.h"
 #include "server/fleet/rollout/target_report.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 #include "store/named/automatic.h"
 #include "store/named/hold_kinds.h"
@@ -331,8 +327,7 @@ static bool is_tagged(struct rollout_copy **slots, const struct hash *hash)
     return false;
 }
 
-static void follow_rule(struct deliveries *k, const struct rollout_rule *r,
-                        struct rollout_reports *legacy)
+static void follow_rule(struct deliveries *k, const struct rollout_rule *r)
 {
     struct target_report report = {
         .channel_revision =
@@ -365,7 +360,6 @@ static void follow_rule(struct deliveries *k, const struct rollout_rule *r,
         report_goal(slots[goal_slots[kind]], &goal, &report.goals[kind]);
         report.goals[kind].fetched =
             find_fetched(slots, &report.goals[kind].hash);
-        legacy_add_report(r, kind, &report.goals[kind], legacy);
     }
     target_report_put(k->cfg.reports, r->name, r->channel, &report);
     release_unneeded(k, slots);
@@ -379,7 +373,6 @@ static void on_loaded(void *owner)
 static void run_pass(struct defer *defer)
 {
     struct deliveries *k = LIST_ENTRY(defer, struct deliveries, pass);
-    struct rollout_reports legacy = {0};
     const struct rollout_rule *r;
     struct rollout_copy *d;
 
@@ -393,7 +386,7 @@ static void run_pass(struct defer *defer)
     k->has_read_rules = true;
     for (size_t it = 0; (r = rollout_rules_next(k->cfg.rules, &it)) != NULL;)
         if (labels_have(k->cfg.node->labels.text, r->where))
-            follow_rule(k, r, &legacy);
+            follow_rule(k, r);
     for (size_t it = 0; (d = hold_next(&k->table, &it)) != NULL;) {
         if (d->has_rule) {
             d->has_rule = false;
@@ -404,8 +397,6 @@ static void run_pass(struct defer *defer)
         hold_release(&d->hold);
         hold_drop(&d->hold, true);
     }
-    if (!node_level_is_reached(k->cfg.node, FEATURE_LEVEL_RELEASES))
-        copies_report_rollouts(k->cfg.copies, &legacy);
 }
 
 void deliveries_reconcile(struct deliveries *k)

@@ -1,6 +1,5 @@
 /* This node as a target: it fetches what the rules for its labels ask for, keeps that content, and
- * reports on it (target_report.h). Below feature level 5, it also reports in its entry of the
- * catalogue (images/progress.h).
+ * reports on it (target_report.h).
  *
  * The copies are not replicas. For each rule, up to three tags keep them:
  *
@@ -20,7 +19,6 @@
 #include "images/progress.h"
 
 struct catalogue;
-struct copies;
 struct deliveries;
 struct host_reports;
 struct node;
@@ -29,7 +27,6 @@ struct rollout_rules;
 struct deliveries_config {
     struct node *node; /* borrowed, like every pointer here */
     struct catalogue *catalogue;
-    struct copies *copies;
     const struct rollout_rules *rules;
     struct host_reports *reports;
 };

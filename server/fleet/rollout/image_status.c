@@ -5,16 +5,13 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "base/text.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/rollout/deliveries.h"
 #include "server/fleet/rollout/identities.h"
-#include "server/fleet/rollout/legacy.h"
 #include "server/fleet/rollout/progress_queries.h"
 #include "server/fleet/rollout/target_report.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 
 /* The labels of a member arrive this soon after its admission, or after the start of this node. */
@@ -63,12 +60,10 @@ static void judge_target(const struct rollouts *r,
                          struct rollout_target *t)
 {
     struct target_report report;
-    enum progress_state state =
-        target_report_find(r->cfg.reports, &t->node, rule, &report) ||
-                node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES)
-            ? goal_report_state(&report.goals[goal->kind], goal)
-            : legacy_find_state(r->cfg.catalogue, rule, goal, &t->node);
+    enum progress_state state;
 
+    (void)target_report_find(r->cfg.reports, &t->node, rule, &report);
+    state = goal_report_state(&report.goals[goal->kind], goal);
     /* A new move to the same version may have the signature that was missing. */
     if (state == PROGRESS_REFUSED && report.channel_revision != 0 &&
         report.channel_revision < catalogue_agreed_revision(r->cfg.catalogue,
@@ -76,17 +71,14 @@ static void judge_target(const struct rollouts *r,
                                                             rule->channel))
         state = PROGRESS_RUNNING;
     t->state = TARGET_PENDING;
-    if (state == PROGRESS_COMPLETED && h->release == NODE_WITH_ROLLOUTS) {
+    if (state == PROGRESS_COMPLETED && h->has_reported) {
         t->state = TARGET_DONE;
         t->reason = "";
         t->progress.fetched = report.goals[goal->kind].fetched;
     } else if (!t->is_online) {
         t->state = TARGET_OFFLINE;
         t->reason = "it is offline";
-    } else if (h->release == NODE_WITHOUT_ROLLOUTS) {
-        t->state = TARGET_FAILED;
-        t->reason = "it runs an older version of Firn, which ignores rollouts";
-    } else if (h->release == NODE_UNREPORTED) {
+    } else if (!h->has_reported) {
         t->reason = "it has not reported its labels yet";
     } else if (*s->version == '\0') {
         t->reason = "the channel has no version yet";
@@ -122,7 +114,7 @@ static enum err is_target(struct rollouts *r, const struct rollout_rule *rule,
 {
     enum err e = host_has_labels(h, rule->where, out);
 
-    if (e != ERR_OK || *out || h->release != NODE_UNREPORTED)
+    if (e != ERR_OK || *out || h->has_reported)
         return e;
     *out =
         h->role == HOST_CONSUMER && hosts_lacks_requested_state(r->cfg.hosts);

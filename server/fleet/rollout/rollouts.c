@@ -107,10 +107,10 @@ enum err rollouts_new(const struct rollouts_config *cfg, struct rollouts **out)
     if (e == ERR_OK)
         e = rollout_rules_new(cfg->kv, on_rules_changed, r, &r->rules);
     if (e == ERR_OK)
-        e = deliveries_new(
-            &(struct deliveries_config){cfg->node, cfg->catalogue, cfg->copies,
-                                        r->rules, cfg->reports},
-            &r->deliveries);
+        e = deliveries_new(&(struct deliveries_config){cfg->node,
+                                                       cfg->catalogue, r->rules,
+                                                       cfg->reports},
+                           &r->deliveries);
     if (e == ERR_OK)
         e = stage_driver_new(r, &r->driver);
     return e == ERR_OK ? rollout_monitor_new(r, &r->monitor) : e;

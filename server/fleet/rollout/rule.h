@@ -32,7 +32,7 @@ struct rollout_rule {
         char version[IMAGE_NAME_SIZE]; /* "": none */
         struct hash hash;
         uint64_t after;
-        /* It is not part of a promotion. A node of 0.6.0 neither sets nor preserves this. */
+        /* It is not part of a promotion. */
         bool is_standalone;
         uint32_t
             member; /* release_host_id() of the member that has found the version */

@@ -7,11 +7,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "images/progress.h"
 #include "server/fleet/rollout/rule.h"
 
-/* A target reports on both goals of each rule in one entry. Further keys are ignored. */
-#define ROLLOUT_RULES_MAX (PROGRESS_ROLLOUTS_MAX / GOAL_KINDS)
+/* Further keys are ignored. */
+#define ROLLOUT_RULES_MAX 64
 
 struct node_kv;
 struct rollout_rules;

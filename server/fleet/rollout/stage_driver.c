@@ -11,7 +11,6 @@
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/rollout/config_status.h"
 #include "server/fleet/rollout/image_status.h"
-#include "server/fleet/rollout/legacy.h"
 #include "server/fleet/rollout/rules.h"
 #include "server/node/node.h"
 
@@ -255,8 +254,7 @@ static void start_runs(struct stage_driver *k)
 static void run_pass(struct defer *defer)
 {
     struct stage_driver *k = LIST_ENTRY(defer, struct stage_driver, pass);
-    bool drives = node_kv_is_leader(k->rollouts->cfg.kv) ||
-                  legacy_drives_for_leader(&k->rollouts->cfg);
+    bool drives = node_kv_is_leader(k->rollouts->cfg.kv);
 
     if (drives)
         start_runs(k);

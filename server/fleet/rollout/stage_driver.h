@@ -1,8 +1,7 @@
 /* Advances the releases of configurations and images (release/stages.h).
  *
- * The Raft leader drives. If the leader has an older release, the first online full member with this
- * one does. Each step is a conditional write, so two drivers do no harm. The time of a stage is measured
- * by the driver's own clock, and starts again with a new driver.
+ * The Raft leader drives. Each step is a conditional write, so a former leader does no harm. The time
+ * of a stage is measured by the driver's own clock, and starts again with a new driver.
  *
  *     stage_driver_new -> stage_driver_close, before node_kv_free() -> stage_driver_free, after it
  *

@@ -60,7 +60,7 @@ static bool read_word(struct cursor *c, char out[static IMAGE_NAME_SIZE])
     return true;
 }
 
-/* The report of a 0.6.0 node ends before these figures. */
+/* A report that 0.6.0 saved (release/report_file.h) ends before these figures. */
 static void read_fetched(struct cursor *c, struct fetched_bytes *out)
 {
     if (!cursor_varint(c, &out->total) ||

@@ -200,7 +200,6 @@ struct world {
     struct member members[MEMBERS];
     size_t len; /* versions that were added; the last is "latest" */
     struct placement_policy policy;
-    bool is_auto; /* otherwise each version has `policy` as its own */
     struct roster roster;
     size_t fetches, releases;
 };
@@ -211,7 +210,6 @@ static struct world *new_world(size_t minimum)
 
     w->now_ms = EPOCH_MS;
     w->policy = (struct placement_policy){minimum, "", ""};
-    w->is_auto = true;
     for (size_t i = 0; i < MEMBERS; i++)
         w->members[i].node = (struct placement_node){
             .id.b = {(uint8_t)i}, .weight = 40, .labels = "site=a\n"};
@@ -224,8 +222,7 @@ static void free_world(struct world *w)
     free(w);
 }
 
-/* A released node sees neither the demand nor the automatic policy. */
-static struct assignment assign(struct world *w, size_t v, bool is_released,
+static struct assignment assign(struct world *w, size_t v,
                                 uint8_t states[static MEMBERS])
 {
     struct hash hash = {{(uint8_t)(v + 1)}};
@@ -245,28 +242,25 @@ static struct assignment assign(struct world *w, size_t v, bool is_released,
                 demand[i] = (uint8_t)d;
         }
     }
-    return assignment_make(
-        &w->roster,
-        &(struct assignment_image){
-            .hash = &hash,
-            .policy = is_released && w->is_auto ? NULL : &w->policy,
-            .holders = holders,
-            .holders_len = len,
-            .is_auto = w->is_auto && !is_released,
-            .demand = is_released ? NULL : demand},
-        states);
+    return assignment_make(&w->roster,
+                           &(struct assignment_image){.hash = &hash,
+                                                      .policy = &w->policy,
+                                                      .holders = holders,
+                                                      .holders_len = len,
+                                                      .demand = demand},
+                           states);
 }
 
-static void act(struct world *w, size_t v, bool is_released)
+static void act(struct world *w, size_t v)
 {
     uint8_t states[MEMBERS];
-    struct assignment a = assign(w, v, is_released, states);
+    struct assignment a = assign(w, v, states);
 
     CHECK(a.sources > 0);
     for (size_t i = 0; i < MEMBERS; i++) {
         struct member *m = &w->members[i];
 
-        if (m->is_dead || m->node.ignores_auto != is_released)
+        if (m->is_dead)
             continue;
         disk_use_update(&m->disks[v], w->now_ms);
         if (states[i] != COPY_SURPLUS)
@@ -295,10 +289,8 @@ static void run(struct world *w, uint64_t ms)
                        &(struct roster_status){.is_online = !m->is_dead,
                                                .is_full = m->is_full});
         roster_end(&w->roster, w->now_ms, GRACE_MS);
-        for (size_t v = 0; v < w->len; v++) {
-            act(w, v, false);
-            act(w, v, true);
-        }
+        for (size_t v = 0; v < w->len; v++)
+            act(w, v);
     }
 }
 
@@ -333,8 +325,7 @@ static struct member *start_vm(struct world *w)
     for (size_t i = 1; i < MEMBERS; i++) {
         struct member *m = &w->members[i];
 
-        if (is_taken[i] || m->node.ignores_auto || m->has[0] ||
-            m->disks[0].report.kind != USE_NONE)
+        if (is_taken[i] || m->has[0] || m->disks[0].report.kind != USE_NONE)
             continue;
         disk_use_connect(&m->disks[0]);
         disk_use_update(&m->disks[0], w->now_ms);
@@ -409,40 +400,5 @@ TEST(usage, a_dead_user_delays_no_other_node)
     CHECK(count(w, 0) == 2 && count(w, 1) == 2);
     run(w, 2 * UNUSED_AFTER_MS);
     CHECK_EQ_U64(w->fetches + w->releases, 0);
-    free_world(w);
-}
-
-TEST(usage, released_nodes_keep_their_replicas_and_are_not_waited_for)
-{
-    struct world *w = new_world(2);
-
-    for (size_t i = 0; i < MEMBERS - 2; i++)
-        w->members[i].node.ignores_auto = true;
-    w->members[1].has[0] = w->members[2].has[0] = true;
-    w->members[MEMBERS - 1].has[0] = true;
-    add_version(w);
-    CHECK(count(w, 0) == 3 && !w->members[MEMBERS - 1].has[0]);
-    add_version(w);
-    CHECK(count(w, 1) == 2 && w->members[0].has[1]);
-    run(w, DAY_MS);
-    CHECK_EQ_U64(w->fetches + w->releases, 0);
-    free_world(w);
-}
-
-TEST(usage, released_nodes_agree_about_a_version_that_has_its_own_policy)
-{
-    struct world *w = new_world(2);
-    struct member *m;
-
-    w->is_auto = false;
-    for (size_t i = 0; i < MEMBERS; i += 2)
-        w->members[i].node.ignores_auto = true;
-    add_version(w);
-    m = start_vm(w);
-    run(w, DAY_MS);
-    CHECK(m->has[0] && w->fetches == 1 && w->releases == 0);
-    disk_use_disconnect(&m->disks[0], w->now_ms);
-    run(w, 2 * UNUSED_AFTER_MS);
-    CHECK(count(w, 0) == 2 && w->fetches == 0 && w->releases == 1);
     free_world(w);
 }

@@ -6,7 +6,7 @@
 
 static const struct release_plan staged = {.stages = "1"}, at_once;
 
-/* Store and read the record. Returns the field `last`, which older releases read. */
+/* Store and read the record. Returns the field `last` of the stored value. */
 static uint64_t store_record(struct config_record *r)
 {
     char *text = config_record_format(r);

@@ -9,8 +9,7 @@
 #define SELF .own_name = "own", .own_labels = "site=own\n", .is_reachable = true
 #define OUT_OF_VIEW .member = &consumer, .is_out_of_view = true
 #define REPORT(text) .reported_labels = {(const uint8_t *)(text), sizeof(text)}
-#define CATALOGUE(text)                                                        \
-    .catalogue_labels = (text), .catalogue_release = NODE_WITH_ROLLOUTS
+#define CATALOGUE(text) .catalogue_labels = (text)
 
 static const struct cluster_member full = {.name = "admitted"};
 static const struct cluster_member consumer = {.name = "admitted",
@@ -132,18 +131,18 @@ TEST(host, unknown_labels_differ_from_none)
 {
     static const struct {
         struct host_sources sources;
-        enum node_release release;
+        bool has_reported;
     } cases[] = {
-        {{.label_changes = "k=v\n"}, NODE_UNREPORTED},
-        {{REPORT("incomplete")}, NODE_UNREPORTED},
-        {{REPORT("")}, NODE_WITH_ROLLOUTS},
-        {{SELF}, NODE_WITH_ROLLOUTS},
-        {{.catalogue_labels = "", .catalogue_release = NODE_WITHOUT_ROLLOUTS},
-         NODE_WITHOUT_ROLLOUTS},
+        {{.label_changes = "k=v\n"}, false},
+        {{REPORT("incomplete")}, false},
+        {{REPORT("")}, true},
+        {{SELF}, true},
+        {{CATALOGUE("")}, true},
     };
 
     for (size_t i = 0; i < LEN(cases); i++)
-        CHECK_EQ_U64(host_merge(&cases[i].sources).release, cases[i].release);
+        CHECK_EQ_U64(host_merge(&cases[i].sources).has_reported,
+                     cases[i].has_reported);
 }
 
 TEST(host, storage)
