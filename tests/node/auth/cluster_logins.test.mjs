@@ -10,11 +10,9 @@ import { describe, test } from 'node:test';
 import { code, fails, lines, succeed } from '../lib/cli.mjs';
 import { admit, formCluster, startNode } from '../lib/cluster.mjs';
 import { call, HOST, noHost, PASSWORD } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('0.5.0');
 const bearer = (token) => ({ headers: token ? { authorization: `Bearer ${token}` } : {} });
 const statusOf = async (node, token, path = '/api/v1/images') => (await node.call('GET', path, bearer(token))).status;
 // A revocation closes the connection of a request that is in progress with that token.
@@ -263,14 +261,5 @@ describe('logins of a cluster', { concurrency: 2, skip: noHost }, () => {
     await untilStatus(b, metrics, 200, '/metrics');
     assert.deepEqual([await statusOf(b), await statusOf(b, token), (await logIn(b)).status], [401, 401, 409]);
     assert.equal(lines(await b.output(['remote', 'status', '--json']))[0].enabled, false);
-  });
-
-  test('the commands name a member that is too old, and change nothing', { skip: released.skip }, async (t) => {
-    const a = await start(t, 'a', { args: ['--cluster.max_feature_level=4'] });
-    const old = await start(t, 'old', { program: released.firnd });
-    await formCluster([a, old]);
-    await until('the old member is named', async () => /Too old: old\./.test((await a.cli(['remote', 'enable', '--cluster'])).err));
-    await old.fails(['passwd', '--cluster'], code.failed, /too old/);
-    assert.equal(await statusOf(a), 200);
   });
 });

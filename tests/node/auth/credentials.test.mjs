@@ -8,12 +8,10 @@ import { test } from 'node:test';
 import { code, lines } from '../lib/cli.mjs';
 import { admit, formCluster, startNode, untilNodes } from '../lib/cluster.mjs';
 import { PASSWORD } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const DAY_S = 86400;
-const released = releasedPrograms('0.6.0');
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
 const get = (node, path) => node.api('GET', path, bearer(node.ownerToken()));
 const accepts = async (node, token) => (await node.call('GET', '/api/v1/images', bearer(token))).status === 200;
@@ -206,19 +204,4 @@ test('the access rule and shares without a login from a waiting host last until 
   await early.stop();
   await restart(early);
   assert.deepEqual(await accessOf(early), [[a.id], [shares[1]]]);
-});
-
-test('an older member is named, and accepts new tokens and invitations', { skip: released.skip }, async (t) => {
-  const a = await start(t, 'a', { args: ['--cluster.max_feature_level=5'] });
-  const old = await start(t, 'old', { program: released.firnd });
-  await formCluster([a, old]);
-  await until('the old member is named', async () => (await get(a, '/credentials')).missing[0]?.reason === 'too_old');
-  await passwd(a);
-  const token = await a.quiet('token', 'new', 'ci', '--cluster', '--days', '1');
-  await a.fails(['token', 'renew', 'ci'], code.failed, /feature level 6/);
-  assert.ok(await accepts(old, token));
-  await a.succeed(['token', 'rm', '--cluster', 'ci']);
-  assert.ok(!await accepts(old, token));
-  await old.fails(['user', 'rm', 'admin', '--revoke'], code.failed, /too old/);
-  await old.succeed(['user', 'rm', 'admin']);
 });

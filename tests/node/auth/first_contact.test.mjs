@@ -222,7 +222,7 @@ test('bare firn lists the common commands, and help --all lists all', async () =
   assert.deepEqual(['images', 'send', 'get', 'publish', 'follow'].filter((name) => !common.includes(name)), []);
   const all = ok(await firn(['help', '--all'])).out;
   assert.deepEqual(common.filter((name) => !listedCommands(all).includes(name)), []);
-  assert.equal((await firn(['help'])).out, all); // in a pipe, as released
+  assert.equal((await firn(['help'])).out, all); // in a pipe
   const shown = async (...args) => (await onTerminal([program, ...args])).screen.replaceAll('\r', '');
   assert.equal(await shown('help'), bare.err);
   assert.equal(await shown('help', '--all'), all);

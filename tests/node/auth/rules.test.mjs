@@ -12,7 +12,7 @@ import { formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { PAGE, PASSWORD } from '../lib/login.mjs';
 import { operations } from '../lib/operations.mjs';
 import { file, startImporter, startOrigin } from '../lib/origin.mjs';
-import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { asOwner } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { sseEvents } from '../lib/sse.mjs';
@@ -260,35 +260,4 @@ test('name rules', async (t) => {
     await untilRefusal(node, `name=${other.id}`);
     await untilRefusal(other, 'action=startTransfer');
   });
-});
-
-const { firnd: old, skip } = releasedPrograms('0.3.0');
-
-test('version 0.3.0 never widens a rule', { skip }, async (t) => {
-  const dir = tempDir(t);
-  const rules = ['images:write=ci-*'];
-  const logIn = (at, user) => at.call('POST', '/api/v1/session', { json: { user, password: PASSWORD, machine: 'm' } });
-  const put = (at, headers, name) => statusOf(client(at, headers)('PUT', `/images/${name}/1`, { body: 'a disk' }));
-
-  let node = await startNode(t, { dir });
-  await admin(node, 'PUT', '/users/anna', { json: { password: PASSWORD, rules } });
-  await admin(node, 'PUT', '/users/bert', { json: { password: PASSWORD, role: 'viewer', rules } });
-  const { headers } = await limited(node, rules[0]);
-  await node.stop();
-
-  node = await startNode(t, { dir, program: old });
-  assert.equal(await put(node, headers, 'prod'), 401);
-  assert.equal(await statusOf(logIn(node, 'anna')), 401);
-  assert.equal(await put(node, bearer((await logIn(node, 'bert')).body.token), 'prod'), 403);
-  for (const args of [['token', 'new', 'x'], ['token', 'new', 'x', '--scope', 'viewer'], ['passwd', 'x']]) {
-    const done = await node.cli([...args, '--rule', rules[0]], { env: ownerEnv(node), input: `${PASSWORD}\n` });
-    assert.match(done.err, /upgrade/i);
-  }
-  for (const list of ['/tokens', '/users'])
-    assert.ok((await admin(node, 'GET', list)).items.every((it) => it.name !== 'x'));
-  await node.stop();
-
-  node = await startNode(t, { dir });
-  for (const login of [headers, bearer((await logIn(node, 'anna')).body.token)])
-    assert.deepEqual([await put(node, login, `ci-${randomUUID()}`), await put(node, login, 'prod')], [201, 403]);
 });

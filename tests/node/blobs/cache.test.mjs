@@ -6,18 +6,16 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { lines } from '../lib/cli.mjs';
-import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const FIGURES = ['blobs', 'bytes', 'allocated', 'hits', 'misses', 'evictions'];
-const released = releasedPrograms('0.3.0');
 const cacheOf = (node) => node.api('GET', '/cache');
 const figuresOf = (cache) => FIGURES.map((name) => cache[name]);
 
 test('hits and misses', async (t) => {
-  const args = ['--topology.interval=500ms', '--cluster.max_feature_level=3'];
+  const args = ['--topology.interval=500ms'];
   const [atlas, birch] = await startNodes(t, ['atlas', 'birch'], { args });
   await formCluster([atlas, birch]);
   await untilLinked(atlas, birch);
@@ -98,7 +96,7 @@ test('hits and misses', async (t) => {
       `${figuresOf((await cacheOf(atlas)).nodes[1].cache)}` === `${figuresOf(own)}`);
     const [{ cache: { cluster } }] = lines(await atlas.output(['status', '--json']));
     assert.deepEqual(figuresOf(cluster), figuresOf({ ...own, hits: own.hits + 1 }));
-    assert.doesNotMatch(await atlas.output(['status']), /cache |cluster:/, 'the output in a pipe is as released');
+    assert.doesNotMatch(await atlas.output(['status']), /cache |cluster:/, 'the output in a pipe has no figures');
     const out = (await atlas.terminal(['status'])).screen;
     assert.match(out, /^cache {6}0 B, 1 hit, 0 misses, 0 evictions; policy lru$/m);
     assert.match(out, new RegExp(`^ +cluster: \\S+ MiB, ${cluster.hits} hits, ` +
@@ -111,16 +109,5 @@ test('hits and misses', async (t) => {
     const { cluster, nodes: [, { name, cache }] } = await cacheOf(atlas);
     assert.deepEqual([name, cache], ['birch', null]);
     assert.deepEqual([cluster.hits, cluster.reporting, cluster.not_reporting], [1, 1, 1]);
-  });
-
-  await t.test('0.3.0 reports no figures, and reads the link records that have them', { skip: released.skip }, async () => {
-    const old = await admit(atlas, await startNode(t, { name: 'old', program: released.firnd }));
-    await until('each node has the link record of the other', async () => {
-      const [there, here] = await Promise.all([old, atlas].map((node) => node.api('GET', '/nodes')));
-      return there.items.find(({ id }) => id === atlas.id)?.free_bytes > 0 &&
-        here.items.find(({ id }) => id === old.id)?.free_bytes > 0;
-    });
-    const { state, cache } = (await cacheOf(atlas)).nodes.find(({ id }) => id === old.id);
-    assert.deepEqual([state, cache], ['online', null]);
   });
 });

@@ -1,4 +1,4 @@
-// Zeros and compression between nodes: kill -9 of either node, and a released node as the source.
+// Zeros and compression between nodes: kill -9 of either node, and stock iroh as the source.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -8,8 +8,7 @@ import { before, test } from 'node:test';
 
 import { assertSameFile } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { BULK_MS } from '../lib/iroh.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { BULK_MS, Iroh035 } from '../lib/iroh.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -66,16 +65,16 @@ for (const victim of ['sender', 'receiver']) {
   });
 }
 
-const old = releasedPrograms('0.2.0');
+test('stock iroh sends the plain stream, and its copy travels on encoded', async (t) => {
+  const [iroh, first, second] = await Promise.all([Iroh035.start(t),
+    Firnd.start(t), Firnd.start(t, { args: ['--transfers.compression=on'] })]);
+  const hash = await iroh.addFile(disk);
 
-test('a released node sends the plain stream, and its copy travels on encoded', { skip: old.skip },
-  async (t) => {
-    const [released, first, second] = await Promise.all([Firnd.start(t, { program: old.firnd }),
-      Firnd.start(t), Firnd.start(t, { args: ['--transfers.compression=on'] })]);
-    const { hash } = await released.addFile(disk);
-    const plain = await first.fetch({ ticket: await released.ticket(hash) }, BULK_MS);
-    assert.ok(plain.bytes_wire >= SIZE);
-    const encoded = await second.fetch({ ticket: await first.ticket(hash) }, BULK_MS);
-    assert.ok(encoded.bytes_wire < 0.6 * DATA);
-    await assertHasDisk(second, hash);
-  });
+  const plain = await first.fetch({ ticket: await iroh.ticket(hash) }, BULK_MS);
+  assert.ok(plain.bytes_wire >= SIZE);
+  assert.deepEqual([plain.saved_zeros, plain.saved_compression], [0, 0]);
+
+  const encoded = await second.fetch({ ticket: await first.ticket(hash) }, BULK_MS);
+  assert.ok(encoded.bytes_wire < 0.6 * DATA);
+  await assertHasDisk(second, hash);
+});

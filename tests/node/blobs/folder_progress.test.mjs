@@ -10,8 +10,6 @@ import { test } from 'node:test';
 import { lines } from '../lib/cli.mjs';
 import { startWithSecret, untilLinked } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
-import { fakeNode } from '../lib/fake_node.mjs';
-import { transfer } from '../lib/fake_transfers.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until, untilEqual } from '../lib/wait.mjs';
 
@@ -135,23 +133,4 @@ test('a single file shows a percentage of its bytes without holes', async (t) =>
   await until('the table has a percentage', async () => /running +[1-9]\d?% +32\.0 MiB/.test(await screen('transfers')));
   await draws(['watch', id], / [1-9]\d?% .* of 32\.0 MiB/, () => patch(id, { max_bps: 0 }));
   assert.equal((await receiver.ended(id)).expected_size, null);
-});
-
-test('the client shows bytes for an older node, which reports no children', async (t) => {
-  const list = (...items) => ({ json: { items, next: null } });
-  const fake = await fakeNode(t, {
-    'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
-    'GET /api/v1/findings': list(),
-    'GET /api/v1/storage': { json: { used: 0, free: 0 } },
-    'GET /api/v1/transfers/stats': { json: {} },
-    'GET /api/v1/transfers': list(transfer(1, { format: 'hash_seq', state: 'running', name: 'site', bytes_done: 4 * MiB })),
-    'GET /api/v1/files': list({ hash: 'ab'.repeat(32), name: 'site', kind: 'folder', size: null, held_bytes: 4 * MiB, state: 'partial' }),
-  });
-  for (const [command, line] of Object.entries({
-    transfers: /running +4\.00 MiB +\? +site/, status: /^ +4\.00 MiB {2}0 B\/s {2}site/m, ls: /^ +\? +\? +abab/m,
-  })) {
-    const { screen } = await fake.terminal([command]);
-    assert.match(screen, line);
-    assert.doesNotMatch(screen, /%/);
-  }
 });

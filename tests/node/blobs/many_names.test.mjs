@@ -5,12 +5,10 @@ import { before, test } from 'node:test';
 
 import { formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
 
 const LISTED = 64;
-const released = releasedPrograms('0.7.0');
 const scope = fileScope();
 let atlas, birch;
 
@@ -45,18 +43,16 @@ test('the oldest name is listed in its match, and gives the content on every mem
   for (const node of [atlas, birch]) assert.equal(await node.output(['get', oldest, '-o', '-']), 'report');
 });
 
-for (const [version, { firn: client, skip }] of Object.entries({ current: {}, released })) {
-  test(`the ${version} client removes exactly the given names`, { skip }, async () => {
-    const names = await addMany(version);
-    const [{ hash }] = await matchesOf(atlas, names[0]);
-    await atlas.succeed(['rm', names[0]], { client });
-    assert.deepEqual(await knownNames(atlas, names), names.slice(1));
-    await atlas.succeed(['rm', ...names.slice(2)], { client });
-    assert.deepEqual((await atlas.status(hash)).names, [names[1]]);
-    await atlas.succeed(['rm', names[1]], { client });
-    await assert.rejects(atlas.status(hash), { status: 404 });
-  });
-}
+test('`firn rm` removes exactly the given names', async () => {
+  const names = await addMany('removed');
+  const [{ hash }] = await matchesOf(atlas, names[0]);
+  await atlas.succeed(['rm', names[0]]);
+  assert.deepEqual(await knownNames(atlas, names), names.slice(1));
+  await atlas.succeed(['rm', ...names.slice(2)]);
+  assert.deepEqual((await atlas.status(hash)).names, [names[1]]);
+  await atlas.succeed(['rm', names[1]]);
+  await assert.rejects(atlas.status(hash), { status: 404 });
+});
 
 test('names do not displace other holds, and a full list says that it may be incomplete', async () => {
   const [oldest] = await addMany('value');

@@ -3,22 +3,19 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasReplica } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BLOCK = 4096;
 const FILE = 61 * BLOCK; // no multiple of a group, so that every alignment occurs
-const released = releasedPrograms('0.2.0');
-const withBlockLists = releasedPrograms('0.3.0');
 
 const files = Array.from({ length: 48 }, () => randomBytes(FILE));
 const v1 = Buffer.concat(files);
@@ -52,67 +49,44 @@ async function prepareImage(t, { hasBase = true } = {}) {
   return { source, node, hash };
 }
 
-test('only new blocks are received, and stock iroh and a released node can fetch the result',
-  { skip: released.skip }, async (t) => {
-    const [{ node, hash, request }, iroh, old] = await Promise.all([
-      prepare(t), Iroh035.start(t), Firnd.start(t, { program: released.firnd })]);
-    const done = await node.fetch(request);
-    assert.equal(done.bytes_copied, v1.length);
-    assert.ok(await received(node) < NEW_BYTES + 0.03 * v1.length, `${await received(node)}`);
-    await assertHas(node, hash);
+test('only new blocks are received, and stock iroh can fetch the result', async (t) => {
+  const [{ node, hash, request }, iroh] = await Promise.all([prepare(t), Iroh035.start(t)]);
+  const done = await node.fetch(request);
+  assert.equal(done.bytes_copied, v1.length);
+  assert.ok(await received(node) < NEW_BYTES + 0.03 * v1.length, `${await received(node)}`);
+  await assertHas(node, hash);
 
-    const copy = join(tempDir(t), 'copy');
-    await iroh.download(await node.ticket(hash));
-    await iroh.exportBlob(hash, copy);
-    assert.ok(v2.equals(readFileSync(copy)));
-    await old.addBytes(v1);
-    await old.fetch({ ...request, peers: [node.peer] });
-    await assertHas(old, hash);
-  });
+  const copy = join(tempDir(t), 'copy');
+  await iroh.download(await node.ticket(hash));
+  await iroh.exportBlob(hash, copy);
+  assert.ok(v2.equals(readFileSync(copy)));
+});
 
-test('a released node as the first source does not prevent matching', { skip: released.skip },
-  async (t) => {
-    const [{ source, node, hash, request }, old] = await Promise.all([
-      prepare(t), Firnd.start(t, { program: released.firnd })]);
-    await old.addBytes(v2);
-    await old.api('PATCH', '/limits', { json: { upload_bytes_per_s: 100_000 } });
-    const done = await node.fetch({ ...request, peers: [old.peer, source.peer] });
-    assert.ok(done.bytes_copied > v1.length / 2, `${done.bytes_copied}`);
-    await assertHas(node, hash);
-  });
+test('the zeros of a sparse base are not fetched from stock iroh', async (t) => {
+  const [node, iroh] = await Promise.all([Firnd.start(t), Iroh035.start(t)]);
+  const disk = Buffer.alloc(40 << 20);
+  files[0].copy(disk);
+  const { hash: base } = await node.addBytes(disk);
+  files[1].copy(disk, 19 << 20);
+  const path = join(tempDir(t), 'disk');
+  writeFileSync(path, disk);
+  const hash = await iroh.addFile(path);
 
-test('the zeros of a sparse base are not fetched from a released node', { skip: released.skip },
-  async (t) => {
-    const [node, old] = await Promise.all([
-      Firnd.start(t), Firnd.start(t, { program: released.firnd })]);
-    const disk = Buffer.alloc(40 << 20);
-    files[0].copy(disk);
-    const { hash: base } = await node.addBytes(disk);
-    files[1].copy(disk, 19 << 20);
-    const { hash } = await old.addBytes(disk);
-    const done = await node.fetch({ hash, base, peers: [old.peer] });
-    assert.ok(done.bytes_wire < 2 * FILE, `${done.bytes_wire}`);
-    assert.ok(disk.equals(await node.getBytes(hash)));
-  });
+  const done = await node.fetch({ ticket: await iroh.ticket(hash), base });
+  assert.ok(done.bytes_wire < 2 * FILE, `${done.bytes_wire}`);
+  assert.ok(disk.equals(await node.getBytes(hash)));
+});
 
-test('shifted bytes are not received, and version 0.3.0 exchanges the same file in both roles',
-  { skip: withBlockLists.skip }, async (t) => {
-    const options = { args: ['--transfers.compression=on'] };
-    const [source, node, old, last] = await Promise.all([Firnd.start(t, options), Firnd.start(t),
-      Firnd.start(t, { ...options, program: withBlockLists.firnd }), Firnd.start(t)]);
-    const dump = Buffer.from(randomBytes(2 << 20).toString('hex'));
-    const next = Buffer.concat([Buffer.from('one more row'), dump]);
-    const { hash } = await source.addBytes(next);
-    const fetch = async (to, from) => {
-      const { hash: base } = await to.addBytes(dump);
-      const done = await to.fetch({ hash, base, peers: [from.peer] });
-      assert.ok(next.equals(await to.getBytes(hash)));
-      return done.bytes_wire / next.length;
-    };
-    assert.ok(await fetch(node, source) < 0.02);
-    assert.ok(await fetch(old, source) < 0.6);
-    assert.ok(await fetch(last, old) < 0.6);
-  });
+test('shifted bytes are not received', async (t) => {
+  const [source, node] = await Promise.all([Firnd.start(t, { args: ['--transfers.compression=on'] }), Firnd.start(t)]);
+  const dump = Buffer.from(randomBytes(2 << 20).toString('hex'));
+  const next = Buffer.concat([Buffer.from('one more row'), dump]);
+  const [{ hash }, { hash: base }] = await Promise.all([source.addBytes(next), node.addBytes(dump)]);
+
+  const done = await node.fetch({ hash, base, peers: [source.peer] });
+  assert.ok(done.bytes_wire < 0.02 * next.length, `${done.bytes_wire}`);
+  assert.ok(next.equals(await node.getBytes(hash)));
+});
 
 for (const side of ['source', 'node']) {
   test(`matching continues after kill -9 of the ${side}`, async (t) => {

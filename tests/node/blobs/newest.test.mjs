@@ -8,13 +8,10 @@ import { before, test } from 'node:test';
 import { admit, formCluster, startNode, startWithSecret, untilLinked } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const DAY_S = 86_400;
-const old = releasedPrograms('0.3.0');
-const previous = releasedPrograms('0.4.0');
 const scope = fileScope();
 const clock = join(tempDir(scope), 'ahead');
 let atlas; // its clock is a day ahead
@@ -175,50 +172,6 @@ test('one request to any member downloads a tag, a sent file or a folder', async
   assert.equal((await download(cedar, 'nothing/content?fetch=peers')).status, 404);
 });
 
-test('the versions of a released node are ordered, and it finds those of a new node',
-  { skip: old.skip }, async (t) => {
-    const [elder, young, reader] =
-      await startWithSecret(t, { name: 'elder', program: old.firnd }, 'young', 'reader');
-    await Promise.all([young.connect(elder.peer), reader.connect(elder.peer)]);
-    await reader.connect(young.peer);
-    await untilLinked(young, elder, reader);
-    await untilLinked(reader, elder);
-    for (const text of ['one', 'two', 'one']) {
-      await put(elder, 'old.txt', text);
-      assert.equal(await textAt(young, 'old.txt'), text);
-    }
-    await put(young, 'new.txt', 'new');
-    assert.equal(await textAt(elder, 'new.txt'), 'new');
-
-    // No node can tell which of these two versions is newer.
-    await put(young, 'both/earlier', 'one', ['send']);
-    await put(elder, 'both/later', 'two', ['send']);
-    await until('the versions are unordered', async () =>
-      (await reader.api('GET', '/resolve?what=both&newest=true')).newest?.state === 'unordered');
-    const cwd = writeFiles(tempDir(t), { 'both/later': 'two' });
-    const refused = await until('all members respond', async () => {
-      const result = await reader.cli(['get', '--delete', '--dry-run', 'both'], { cwd });
-      return !/did not respond|is offline|incomplete/.test(result.err) && result;
-    });
-    assert.equal(refused.code, 1);
-    assert.match(refused.err, /warning: a node of 0.3.0 or older may have a newer both.*--delete is refused/s);
-    await elder.fails(['get', '--delete', 'both'], 1, /--delete is refused/, { cwd });
-    await elder.fails(['get', '--owner', 'young', 'both'], 2, /too old/, { cwd });
-    await until('the version of the released node is selected', async () =>
-      /both\/later/.test((await reader.cli(['get', '--owner', 'elder', '--dry-run', 'both'], { cwd: tempDir(t) })).out));
-
-    // The released node cannot order versions, so it must not see the reader's outdated copy.
-    await young.addBytes(Buffer.from('1'), { tag: 'moved' });
-    await until('the reader has a copy', async () =>
-      (await download(reader, 'moved/content?fetch=peers')).status === 200);
-    await young.addBytes(Buffer.from('22'), { tag: 'moved' });
-    const { matches } = await until('the tag is found', async () => {
-      const body = await elder.api('GET', '/resolve?what=moved&peers=true');
-      return body.matches.length > 0 && body;
-    });
-    assert.deepEqual(matches.map(({ size }) => size), [2]);
-  });
-
 test('a single file keeps its mode with send and with add --times', async () => {
   for (const command of [['send'], ['add', '--times']]) {
     const [from, to] = [tempDir(scope), tempDir(scope)];
@@ -355,24 +308,4 @@ test('--delete follows the removal of the newest version, which outdates no othe
     assert.deepEqual(files, [String(i - 1)]);
     assert.doesNotMatch(err, /warning/);
   }
-});
-
-test('--delete follows a sender of 0.4.0 back, with a warning', { skip: previous.skip }, async (t) => {
-  const mirror = await startNode(t, { name: 'mirror', args: ['--cluster.max_feature_level=4'] });
-  await mirror.quiet('cluster', 'new');
-  const sender = await admit(mirror, await startNode(t, { name: 'sender', program: previous.firnd }));
-  await untilLinked(sender, mirror);
-  const cwd = tempDir(t);
-  await put(sender, 'site/first', '1');
-  const second = await put(sender, 'site/second', '2');
-  assert.deepEqual((await mirrorOf(mirror, cwd, 'site')).files, ['second']);
-  await sender.remove(second, { force: true });
-  const { files, err } = await mirrorOf(mirror, cwd, 'site');
-  assert.deepEqual(files, ['first']);
-  assert.match(err, /warning: sender had a newer site/);
-
-  // The released node ignores the removal that follows the matches.
-  await put(mirror, 'reply.txt', 'kept');
-  await mirror.remove(await put(mirror, 'reply.txt', 'removed'));
-  assert.equal(await textAt(sender, 'reply.txt'), 'kept');
 });

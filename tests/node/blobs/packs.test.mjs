@@ -2,24 +2,21 @@
 // backups and kill -9.
 
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
   from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
 
 import { startNode } from '../lib/cluster.mjs';
-import { Firnd, startInVain } from '../lib/firnd.mjs';
+import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.2.0');
 const SIZES = [16_385, 20_000, 32_768, 40_000, 100_001, 262_144];
 
 /** Sends a folder with files of these sizes: { root, ticket, files: [{ hash, bytes }] }. */
@@ -80,26 +77,6 @@ test('packed blobs serve peers, stock iroh, ranges, documents and as a base', { 
   assert.ok(transfer.bytes_copied > 200_000, `${transfer.bytes_copied} bytes were copied`);
   await assertFiles(node, [{ hash: next.hash, bytes: changed }]);
 });
-
-test('0.2.0 gets and gives packed blobs, but neither opens nor backs up their directory',
-  { skip: old.skip || lacking('sqlite3') }, async (t) => {
-    const [sender, released, node] = await Promise.all(
-      [Firnd.start(t), Firnd.start(t, { program: old.firnd }), Firnd.start(t)]);
-    const { root, ticket, files } = await sendFolder(t, sender);
-    await released.fetch({ ticket });
-    await node.fetch({ ticket: await released.ticket(root, { sequence: true }) });
-    await assertPacked(node, files);
-
-    await assert.rejects(
-      promisify(execFile)(old.firn, ['backup', '--data-dir', node.dir, join(tempDir(t), 'b')]),
-      { stderr: /cannot back up pack files/ });
-    await node.stop();
-    assert.match((await startInVain(node.dir, old.firnd)).text, /layout 7.*up to 6/);
-
-    const backup = join(tempDir(t), 'backup');
-    await released.succeed(['backup', backup]);
-    await assertFiles(await Firnd.start(t, { dir: backup }), files);
-  });
 
 test('the scrub finds damage in a pack, and the node fetches only that blob', { skip: lacking('sqlite3') }, async (t) => {
   const [node, other] = await Promise.all(

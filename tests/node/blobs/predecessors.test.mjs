@@ -9,7 +9,6 @@ import { before, test } from 'node:test';
 import { startCluster } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -19,7 +18,6 @@ const CHANGE = 20_000;
 const BUDGET = 200_000; // bytes on the wire for one changed file
 
 const scope = fileScope();
-const released = releasedPrograms('0.3.0');
 let sender;
 let member;
 let outsider;
@@ -218,19 +216,4 @@ test('a cached predecessor is evicted if the new version needs its space', async
       assertSameFiles(from, cwd, 'tight.db');
     }
   }
-});
-
-test('a node of 0.3.0 serves the changes, and works with this client', { skip: released.skip }, async (t) => {
-  const old = await Firnd.start(t, { program: released.firnd });
-  const from = writeFiles(tempDir(t), { 'mixed.db': randomBytes(LARGE) });
-  const cwd = tempDir(t);
-  for (const budget of [Infinity, BUDGET]) {
-    overwrite(join(from, 'mixed.db'));
-    const ticket = await send(old, join(from, 'mixed.db'));
-    await assertFetchesAtMost(outsider, budget, () => outsider.succeed(['get', '--force', ticket], { cwd }));
-    assertSameFiles(from, cwd, 'mixed.db');
-  }
-  overwrite(join(from, 'mixed.db'));
-  await old.succeed(['get', await send(sender, join(from, 'mixed.db')), '-o', 'mixed.db'], { cwd });
-  assertSameFiles(from, cwd, 'mixed.db');
 });

@@ -10,7 +10,6 @@ import { before, describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { assertAddsUp, hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -19,7 +18,6 @@ const DATA = 4 * MIB;
 const OVERHEAD = MIB; // hashes, block lists, and requests that were repeated
 const LAST_LINE = /([\d.]+ \w+) in [\d.]+ (?:min \d+ )?s: ([\d.]+) (\w+) transferred\r\n$/;
 
-const old = releasedPrograms('0.2.0');
 const scope = fileScope();
 const dir = tempDir(scope);
 const [first, second] = [hexText(DATA / 2), hexText(DATA / 2)];
@@ -152,18 +150,5 @@ describe('the figures of a transfer', { concurrency: true }, () => {
     assert.doesNotMatch(await screenOf(node, ['get', ticket], { cwd }), /transferred/);
     const piped = await other.succeed(['get', ticket], { cwd: tempDir(t) });
     assert.doesNotMatch(piped.out + piped.err, /transferred/);
-  });
-
-  test('the plain stream of a released node saves nothing', { skip: old.skip }, async (t) => {
-    const [node, released] = await Promise.all([Firnd.start(t), Firnd.start(t, { program: old.firnd })]);
-    const { hash } = await released.addBytes(Buffer.alloc(2 * DATA));
-    const done = await node.fetch({ hash, peers: [released.peer] });
-    assert.deepEqual([done.saved_zeros, done.saved_compression, done.bytes_copied], [0, 0, 0]);
-    assertAddsUp(done, OVERHEAD);
-
-    // A released node does not count the bytes on the wire, so the client reports the content.
-    const ticket = await node.ticket((await node.addBytes(hexText(DATA))).hash);
-    assert.deepEqual(lastLine(await screenOf(released, ['get', '--keep', ticket])),
-      { size: '4.00 MiB', wire: DATA });
   });
 });

@@ -10,7 +10,6 @@ import { before, test } from 'node:test';
 import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { storedEntries } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -18,15 +17,13 @@ import { until } from '../lib/wait.mjs';
 const SIZE = 6 * MIB;
 const FILES = 48;
 const OPTIONS = { discovery: ['exchange'] };
-const released = releasedPrograms('0.4.0');
 
 const scope = fileScope();
 let origin;
 let fleet; // three members and three consumers
 
 before(async () => {
-  const args = ['--limits.upload=3MiB', '--cluster.max_feature_level=4']; // a node of 0.4.0 joins later
-  [origin, ...fleet] = await Promise.all([startNode(scope, { ...OPTIONS, args }),
+  [origin, ...fleet] = await Promise.all([startNode(scope, { ...OPTIONS, args: ['--limits.upload=3MiB'] }),
     startNodes(scope, 'abcdef', OPTIONS)]).then((nodes) => nodes.flat());
   await formCluster([origin, ...fleet.slice(0, 3)]);
   for (const node of fleet.slice(3)) await admit(origin, node, '--consumer');
@@ -124,14 +121,4 @@ test('with nine nodes, progress is queried instead of written to the catalogue',
   await slow.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
   await until('the end of the download is written', async () => (await keysOf(watcher, `progress/${slow.id}`)).length === 1);
   assert.equal((await untilShown('it is complete', (it) => it.state === 'completed')).bytes_done, SIZE);
-});
-
-test('a node of 0.4.0 and a guest with a ticket download beside a swarm', { skip: released.skip }, async (t) => {
-  const [old, guest] = await Promise.all([startNode(t, { ...OPTIONS, program: released.firnd }), startNode(t)]);
-  await admit(origin, old);
-  const { bytes, hash } = await addImage(4, [...fleet, old]);
-  const ticket = await origin.ticket(hash);
-  const [visit] = await Promise.all([guest.fetch({ ticket }), ...[...fleet, old].map((node) => node.fetch({ hash }))]);
-  for (const node of [...fleet, old, guest]) assert.ok(bytes.equals(await node.getBytes(hash)));
-  assert.deepEqual(visit.sources.map(({ peer }) => peer), [origin.id]);
 });

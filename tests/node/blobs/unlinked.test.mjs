@@ -9,32 +9,28 @@ import { test } from 'node:test';
 
 import { code, firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.2.0');
 const SIZE = 11;
 
 test('members without a link', async (t) => {
   const dir = tempDir(t);
-  const start = async (name, options) => Object.assign(await Firnd.start(t, {
-    cluster: 'unlinked.test', discovery: ['exchange'], ...options,
+  const start = async (name) => Object.assign(await Firnd.start(t, {
+    cluster: 'unlinked.test', discovery: ['exchange'],
     args: [`--node.name=${name}`, '--peers.max_links=4', '--access.peers=members'],
   }), { name });
   const nodes = await Promise.all(Array.from({ length: SIZE }, (_, i) => start(`n${i}`)));
-  const released = old.skip ? [] : [await start('released', { program: old.firnd })];
-  const all = [...nodes, ...released];
-  for (const [i, node] of all.slice(1).entries()) await node.connect(all[i].peer);
+  for (const [i, node] of nodes.slice(1).entries()) await node.connect(nodes[i].peer);
 
-  /** Waits until one of `askers` has no connection to one of `holders`. Returns both. */
-  const farPair = (askers = nodes, holders = nodes) => until('two members have no link', async () => {
+  /** Waits until one of `askers` has no connection to another member. Returns both. */
+  const farPair = (askers = nodes) => until('two members have no link', async () => {
     for (const asker of askers.filter((node) => node.isRunning)) {
       const { items } = await asker.api('GET', '/peers');
-      if (items.length < all.length - 1) continue;
+      if (items.length < nodes.length - 1) continue;
       const graph = await asker.api('GET', '/topology');
-      if (graph.nodes.length < all.length) continue;
-      const far = holders.find(({ id }) =>
+      if (graph.nodes.length < nodes.length) continue;
+      const far = nodes.find(({ id }) =>
         items.some((peer) => peer.id === id && peer.state === 'disconnected'));
       if (far) return [asker, far];
     }
@@ -79,18 +75,11 @@ test('members without a link', async (t) => {
     const [asker, holder] = await farPair();
     const { hash } = await add(holder, 'guarded.bin');
     const allow = (peers) => holder.api('PUT', '/access', { json: { peers } });
-    await allow(all.filter((node) => node !== asker).map(({ id }) => id));
+    await allow(nodes.filter((node) => node !== asker).map(({ id }) => id));
     assert.deepEqual((await settled(asker, 'guarded.bin')).matches, []);
     await allow([asker.id]);
     assert.equal((await settled(asker, 'guarded.bin')).matches[0]?.hash, hash);
     await allow('members');
-  });
-
-  await t.test('a member of 0.2.0 is asked directly', { skip: old.skip }, async () => {
-    const [asker, holder] = await farPair(nodes, released);
-    const { bytes, hash } = await add(holder, 'old.bin');
-    assert.equal((await settled(asker, 'old.bin')).matches[0]?.hash, hash);
-    assert.deepEqual(await get(asker, 'get', hash), bytes);
   });
 
   await t.test('a VM reads the disk of an unlinked member', async () => {

@@ -12,7 +12,6 @@ import { STEP_MS, until } from '../lib/wait.mjs';
 async function startFleet(t, names, args = []) {
   const [member, ...consumers] = await startNodes(t, ['member', ...names], { discovery: ['exchange'], args });
   await formCluster([member]);
-  await until('the feature level has risen', async () => (await clusterOf(member)).feature_level.current >= 5);
   for (const node of consumers) await admit(member, node, '--consumer');
   return [member, ...consumers];
 }

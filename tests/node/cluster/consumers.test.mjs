@@ -209,13 +209,4 @@ describe('consumers', { concurrency: true }, () => {
       (await node.api('GET', '/images')).items.map(({ name }) => name).join() === 'real');
     assert.equal((await node.call('GET', '/api/v1/docs/metadata/entries/ghost')).status, 404);
   });
-
-  test('they need feature level 4', async (t) => {
-    const options = { args: ['--cluster.max_feature_level=3'] };
-    const [a, b] = await startCluster(t, 2, { options });
-    for (const args of [['invite', '--consumer'], ['demote', b.id]]) {
-      assert.match((await a.cli(['cluster', ...args])).err,
-        /Consumers need feature level 4, but the cluster uses level 3\.\n.*firn status/);
-    }
-  });
 });

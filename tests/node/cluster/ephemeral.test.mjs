@@ -84,15 +84,6 @@ describe('ephemeral members', { concurrency: true }, () => {
     await until('it has left', async () => (await membersOf(a)).length === 1);
   });
 
-  test('they need feature level 3', async (t) => {
-    const node = await Firnd.start(t, { ...NODE, args: ['--cluster.max_feature_level=2'] });
-    const refused = await node.cli(['cluster', 'new', '--ephemeral']);
-    assert.match(refused.err, /need feature level 3, but the cluster uses level 2\.\n.*firn status/);
-    const { status, body } =
-      await node.call('POST', '/api/v1/cluster/invitations', { json: { ephemeral: true } });
-    assert.deepEqual([status, body.code], [409, 'cluster_level']);
-  });
-
   test('--keep-invitations keeps all but those of the removed node', async (t) => {
     const [a] = await startCluster(t, 1);
     const code = await a.quiet('cluster', 'invite', '--reusable');

@@ -10,7 +10,6 @@ import { addMember, admit, keysOf, startCluster, startNode, untilLinked } from '
 import { Deployment } from '../lib/deployment.mjs';
 import { callKey, leaderOf, raftProcess, untilLocal, untilSaved } from '../lib/kv.mjs';
 import { raftMember } from '../lib/raw_peer.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
@@ -257,24 +256,18 @@ test('a recovery on a restored voter keeps the newer keys of a member', async (t
   await untilValue([a, b], 'new');
 });
 
-const released = releasedPrograms('0.4.0');
-for (const [kind, skip, flags, program, advice] of [
-  ['an ephemeral', false, ['--ephemeral'], undefined, /is ephemeral and cannot lead/],
-  ['a released', released.skip, [], released.firnd, /run `firn cluster recover` there/],
-]) {
-  test(`a recovery discards the newer keys of ${kind} member only with --force`, { skip }, async (t) => {
-    const [a] = await startCluster(t, 1, { options: program && { args: ['--cluster.max_feature_level=4'] } });
-    const b = await admit(a, await startNode(t, { name: 'survivor', discovery: ['exchange'], program }), ...flags);
-    await restoreVoter(t, a, [b]);
-    const { code, err } = await a.cli(['cluster', 'recover', '--yes']);
-    assert.equal(code, 1);
-    assert.match(err, /survivor has revision 2.*--force` continues with revision 1 of this node/s);
-    assert.match(err, advice);
-    await untilValue([b], 'new');
-    await a.quiet('cluster', 'recover', '--yes', '--force');
-    await untilValue([a, b], 'old');
-  });
-}
+test('a recovery discards the newer keys of an ephemeral member only with --force', async (t) => {
+  const [a] = await startCluster(t, 1);
+  const b = await admit(a, await startNode(t, { name: 'survivor', discovery: ['exchange'] }), '--ephemeral');
+  await restoreVoter(t, a, [b]);
+  const { code, err } = await a.cli(['cluster', 'recover', '--yes']);
+  assert.equal(code, 1);
+  assert.match(err, /survivor has revision 2.*--force` continues with revision 1 of this node/s);
+  assert.match(err, /is ephemeral and cannot lead/);
+  await untilValue([b], 'new');
+  await a.quiet('cluster', 'recover', '--yes', '--force');
+  await untilValue([a, b], 'old');
+});
 
 /** The only voter, a permanent member and an ephemeral member. */
 async function startWithVisitor(t) {

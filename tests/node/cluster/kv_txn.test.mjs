@@ -5,16 +5,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { formCluster, startCluster } from '../lib/cluster.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { startCluster } from '../lib/cluster.mjs';
 import { callKey, leaderOf, transact, writeMany } from '../lib/kv.mjs';
 import { call, noHost, openNode, setPassword } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.2.0');
 const scope = fileScope();
 let leader;
 let follower;
@@ -157,22 +154,4 @@ test('channels and settings work while the user keys are at their limit', async 
   await node.api('PATCH', '/cluster/settings', { json: { values: { 'images.grace': '5m' } } });
   assert.equal((await callKey(node, 'GET', 'firn/channels/debian/stable')).value, '12');
   assert.equal((await transact(node, { ...replace, writes: writes({ one: '' }) })).status, 200);
-});
-
-test('transactions wait until the released member is upgraded', { skip: old.skip }, async (t) => {
-  const start = (name, options) => Firnd.start(t, { cluster: '', discovery: ['exchange'],
-    ...options, args: [`--node.name=${name}`, ...options?.args ?? []] });
-  const atlas = await start('atlas', { program: old.firnd, dir: tempDir({ after() {} }) });
-  const birch = await start('birch');
-  await formCluster([atlas, birch]);
-  const txn = { writes: writes({ a: '1', b: '2' }) };
-  await until('the refusal names the released member', async () =>
-    /level 3, but atlas needs an upgrade$/.test((await transact(birch, txn)).detail));
-  assert.match((await birch.cli(['kv', 'rm', '--prefix', 'a'])).err, /feature level 3/);
-  assert.match((await atlas.cli(['kv', 'rm', '--prefix', 'a'])).err, /Upgrade it/);
-  assert.match((await atlas.cli(['kv', 'txn'], { input: JSON.stringify(txn) })).err, /Upgrade it/);
-
-  await atlas.stop();
-  await start('atlas', { dir: atlas.dir, args: [`--p2p.listen=${atlas.p2p[0]}`] });
-  await until('the transaction succeeds', async () => (await transact(birch, txn)).status === 200);
 });

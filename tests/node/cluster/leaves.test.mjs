@@ -8,7 +8,7 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { admit, clusterOf, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { admit, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers, report } from '../lib/configs.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -19,8 +19,6 @@ async function startPair(t) {
   const args = ['--peers.connect_timeout=1s', '--peers.retry_max=500ms'];
   const [member, host] = await startNodes(t, ['member', 'host'], { args });
   await formCluster([member]);
-  await until('the feature level has risen',
-    async () => (await clusterOf(member)).feature_level.current >= 5);
   await untilLinked(await admit(member, host, '--consumer'), member);
   return [member, host];
 }
@@ -65,8 +63,6 @@ test('a restored member gets its later versions back from a consumer', async (t)
 test('consumers exchange blobs after a restart while all full members are down', async (t) => {
   const [member, a, b] = await startNodes(t, ['member', 'a', 'b'], { discovery: ['exchange'] });
   await formCluster([member]);
-  await until('the feature level has risen',
-    async () => (await clusterOf(member)).feature_level.current >= 5);
   for (const node of [a, b]) await admit(member, node, '--consumer');
   // This route does not request the state of other hosts.
   await until('the member has sent the address of a neighbour',

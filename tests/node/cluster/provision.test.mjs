@@ -9,7 +9,6 @@ import { describe, test } from 'node:test';
 import { code, firn } from '../lib/cli.mjs';
 import { clusterOf } from '../lib/cluster.mjs';
 import { allHaveKeys, joinState, prepare, startWithFlags } from '../lib/provision.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -280,13 +279,6 @@ describe('provisioning', { concurrency: 3 }, () => {
     }
   });
 
-  const old = releasedPrograms('0.2.0');
-  test('a released member admits a node that joins from its settings', { skip: old.skip },
-    async (t) => {
-      const member = await startWithFlags(t, [], { program: old.firnd });
-      const node = await startWith(t, await member.quiet('cluster', 'new'));
-      await allHaveKeys([member, node]);
-    });
 });
 
 test('cluster prepare writes private files, and never overwrites them', async (t) => {

@@ -8,12 +8,10 @@ import { describe, test } from 'node:test';
 import { formCluster, startNode, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { callKey, untilLocal } from '../lib/kv.mjs';
 import { raftMember } from '../lib/raw_peer.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
 
 const NAMES = ['atlas', 'birch', 'cedar'];
-const released = releasedPrograms('0.7.0');
 
 const each = (list, action) => Promise.all(list.map(action));
 const start = (node) => node.restart({ samePort: true });
@@ -69,32 +67,30 @@ describe('recoveries', { concurrency: true }, () => {
     await assertNoLoss(nodes);
   });
 
-  for (const [kind, program, skip] of [['', undefined, false], [', also with 0.7.0', released.firnd, released.skip]]) {
-    test(`members that were recovered apart report the split, and one recovery unites them${kind}`, { skip }, async (t) => {
-      const nodes = await startVoters(t, [{ program }]);
-      const [atlas, birch, cedar] = nodes;
-      await each(nodes, (node) => node.stop());
-      await recoverAlone(atlas, 'a1', 'a2', 'a3', 'a4');
-      await recoverAlone(birch, 'b');
-      await each([atlas, birch], start);
-      const finding = await untilFinding(birch, 'keys_differ');
-      assert.match(finding.text, /split the cluster.*follow atlas.*now those of atlas/);
-      assert.equal(finding.command, 'firn cluster recover');
-      if (!program) await untilFinding(atlas, 'keys_differ');
-      assert.equal((await callKey(birch, 'GET', 'b')).value, 'apart');
+  test('members that were recovered apart report the split, and one recovery unites them', async (t) => {
+    const nodes = await startVoters(t);
+    const [atlas, birch, cedar] = nodes;
+    await each(nodes, (node) => node.stop());
+    await recoverAlone(atlas, 'a1', 'a2', 'a3', 'a4');
+    await recoverAlone(birch, 'b');
+    await each([atlas, birch], start);
+    const finding = await untilFinding(birch, 'keys_differ');
+    assert.match(finding.text, /split the cluster.*follow atlas.*now those of atlas/);
+    assert.equal(finding.command, 'firn cluster recover');
+    await untilFinding(atlas, 'keys_differ');
+    assert.equal((await callKey(birch, 'GET', 'b')).value, 'apart');
 
-      // Both leaders may add the third member, which must follow only one of them.
-      await start(cedar);
-      await untilFinding(cedar, 'keys_differ');
-      assert.match(await recover(birch), /Recovered the keys of atlas.*birch, at revision.*The cluster was split/s);
-      await untilVoters(nodes, 3);
-      for (const node of nodes) {
-        assert.equal(await untilLocal(node, 'a4'), 'apart');
-        assert.equal(await findingOf(node, 'keys_differ'), undefined);
-      }
-      assert.equal(readFileSync(await untilSaved(birch), 'utf8'), '{"writes":[{"key":"b","value":"apart"}]}\n');
-    });
-  }
+    // Both leaders may add the third member, which must follow only one of them.
+    await start(cedar);
+    await untilFinding(cedar, 'keys_differ');
+    assert.match(await recover(birch), /Recovered the keys of atlas.*birch, at revision.*The cluster was split/s);
+    await untilVoters(nodes, 3);
+    for (const node of nodes) {
+      assert.equal(await untilLocal(node, 'a4'), 'apart');
+      assert.equal(await findingOf(node, 'keys_differ'), undefined);
+    }
+    assert.equal(readFileSync(await untilSaved(birch), 'utf8'), '{"writes":[{"key":"b","value":"apart"}]}\n');
+  });
 
   test('a majority that loses to a lone recovery saves its changes, also on a full disk', async (t) => {
     const disk = SmallDisk.create(t, 64 << 20);

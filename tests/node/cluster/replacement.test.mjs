@@ -110,13 +110,11 @@ describe('reinstalled hosts', { concurrency: true }, () => {
     for (const member of members) assert.equal((await clusterOf(member)).members.length, 5);
   });
 
-  test('--replace needs --consumer and feature level 5', async (t) => {
-    const [member] = await startCluster(t, 1, { options: { args: ['--cluster.max_feature_level=4'] } });
+  test('--replace needs --consumer', async (t) => {
+    const [member] = await startCluster(t, 1);
     await member.fails(['cluster', 'invite', '--replace'], code.usage, /--replace needs --consumer/);
     const { body } = await member.call('POST', '/api/v1/cluster/invitations', { json: { replace: true } });
     assert.match(body.detail, /only an invitation for consumers/);
-    await member.fails(['cluster', 'invite', '--consumer', '--replace'], code.failed,
-      /replace hosts need feature level 5, but the cluster uses level 4\.\n.*firn status/);
   });
 
   test('a prepared invitation admits consumers that replace', async (t) => {

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code, firn } from '../lib/cli.mjs';
-import { admit, clusterOf, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
+import { admit, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -20,7 +20,6 @@ async function startCluster(t, settings) {
   const [founder, ...others] = (await Promise.all(Object.entries(settings).map(([name, args]) =>
     startNodes(t, [name], { discovery: ['exchange'], args })))).flat();
   const invitation = await formCluster([founder]);
-  await until('the feature level has risen', async () => (await clusterOf(founder)).feature_level.current >= 4);
   await joinAll(others, invitation);
   return [founder, ...others];
 }

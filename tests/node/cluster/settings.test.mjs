@@ -7,7 +7,6 @@ import { test } from 'node:test';
 
 import { admit, formCluster, startCluster, startNode } from '../lib/cluster.mjs';
 import { Deployment } from '../lib/deployment.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -219,38 +218,34 @@ test('the last member applies a change that it rolled back once the others are r
   assert.equal((await a.api('GET', '/config')).trouble, null);
 });
 
-const old = releasedPrograms('0.2.0');
+test('values as people type them reach every member in canonical form', async (t) => {
+  const a = await startNode(t, { discovery: ['exchange'], args: ['--node.labels=site = berlin'] });
+  const b = await startNode(t, { discovery: ['exchange'], args: ['--node.labels=site=berlin'] });
+  await formCluster([b, a]);
+  const write = (node, ...args) =>
+    until('the setting is written', async () => (await node.cli(['config', ...args])).code === 0);
 
-test('values as people type them reach a released member, and work through it',
-  { skip: old.skip }, async (t) => {
-    const a = await startNode(t, { discovery: ['exchange'], args: ['--node.labels=site = berlin'] });
-    const b = await startNode(t,
-      { program: old.firnd, discovery: ['exchange'], args: ['--node.labels=site=berlin'] });
-    await formCluster([b, a]);
-    const write = (node, ...args) =>
-      until('the setting is written', async () => (await node.cli(['config', ...args])).code === 0);
+  await write(a, 'set', '--label=site = berlin', 'images.grace=1h 30m', 'log.level=WARN',
+    'limits.upload=1.5 MiB/s', 'images.prefetch=Off', 'store.quota=2TB');
+  await holds([a, b], 'store.quota', '1953125000KiB'); // the last of the five writes
+  const { items } = await a.api('GET', '/cluster/settings');
+  assert.deepEqual(items.map((item) => `${item.label} ${item.value}`),
+    ['90m', 'false', '1536KiB', 'warn', '2TB'].map((value) => `site=berlin ${value}`));
+  await holds([a, b], 'images.grace', '90m');
+  await holds([a, b], 'limits.upload', '1536KiB');
 
-    await write(a, 'set', '--label=site = berlin', 'images.grace=1h 30m', 'log.level=WARN',
-      'limits.upload=1.5 MiB/s', 'images.prefetch=Off', 'store.quota=2TB');
-    await holds([a, b], 'store.quota', '1953125000KiB'); // the last of the five writes
-    const { items } = await a.api('GET', '/cluster/settings');
-    assert.deepEqual(items.map((item) => `${item.label} ${item.value}`),
-      ['90m', 'false', '1536KiB', 'warn', '2TB'].map((value) => `site=berlin ${value}`));
-    await holds([a, b], 'images.grace', '90m');
-    await holds([a, b], 'limits.upload', '1536KiB');
+  await write(b, 'set', '--label=site = berlin', 'images.grace=1d', 'limits.upload=2M/s',
+    'log.level=Error', 'images.prefetch=yes');
+  await holds([a, b], 'images.grace', '24h');
+  await write(b, 'rm', '--label=site = berlin', 'log.level');
+  await holds([a, b], 'log.level', 'info');
 
-    await write(b, 'set', '--label=site = berlin', 'images.grace=1d', 'limits.upload=2M/s',
-      'log.level=Error', 'images.prefetch=yes');
-    await holds([a, b], 'images.grace', '24h');
-    await write(b, 'rm', '--label=site = berlin', 'log.level');
-    await holds([a, b], 'log.level', 'info');
-
-    await b.quiet('schedule', '8:00-18:00', '--days=Saturday-Mon', '--upload=1 MB/s');
-    const entry = { days: ['mon', 'sat', 'sun'], from: '08:00', to: '18:00',
-      upload_bytes_per_s: 1_000_000, download_bytes_per_s: 0 };
-    assert.deepEqual((await b.api('GET', '/schedules')).items, [entry]);
-    const typed = { days: 'Saturday-Mon', from: '8:00', to: '18:00', upload_bytes_per_s: '1MB/s' };
-    assert.deepEqual((await a.api('PUT', '/schedules', { json: { items: [typed] } })).items, [entry]);
-    const json = { name: 'typed', scopes: ['viewer'], expires_s: '1h30m' };
-    assert.equal((await a.call('POST', '/api/v1/tokens', { json })).status, 201);
-  });
+  await b.quiet('schedule', '8:00-18:00', '--days=Saturday-Mon', '--upload=1 MB/s');
+  const entry = { days: ['mon', 'sat', 'sun'], from: '08:00', to: '18:00',
+    upload_bytes_per_s: 1_000_000, download_bytes_per_s: 0 };
+  assert.deepEqual((await b.api('GET', '/schedules')).items, [entry]);
+  const typed = { days: 'Saturday-Mon', from: '8:00', to: '18:00', upload_bytes_per_s: '1MB/s' };
+  assert.deepEqual((await a.api('PUT', '/schedules', { json: { items: [typed] } })).items, [entry]);
+  const json = { name: 'typed', scopes: ['viewer'], expires_s: '1h30m' };
+  assert.equal((await a.call('POST', '/api/v1/tokens', { json })).status, 201);
+});

@@ -124,7 +124,6 @@ describe('members of which one votes', () => {
   test('a member that lacks the latest keys does not report a drain as done', async (t) => {
     const [, absent, d] = await startMembers(t, 3);
     const route = `/cluster/members/${d.id}/drain`;
-    await until('the cluster can drain', async () => (await d.api('GET', '/cluster')).feature_level.current >= 3);
     await d.api('PUT', route);
     await until('the member knows of the drain', async () => (await absent.api('GET', route)).state === 'done');
     await absent.stop();
@@ -139,7 +138,6 @@ describe('members of which one votes', () => {
 
   test('a drain finishes with a warning while no leader exists', async (t) => {
     const [voter, b] = await startMembers(t, 2);
-    await until('the cluster can drain', async () => (await b.api('GET', '/cluster')).feature_level.current >= 3);
     await voter.stop();
     const { out, err } = await b.succeed(['--json', 'cluster', 'drain', voter.id]);
     const { state, stale } = JSON.parse(out);
@@ -153,7 +151,6 @@ describe('members of which one votes', () => {
   test('members that are drained together do not rely on each other', async (t) => {
     const nodes = await startMembers(t, 2);
     const [voter, b] = nodes;
-    await until('the cluster can drain', async () => (await voter.api('GET', '/cluster')).feature_level.current >= 3);
     await put(voter, 'both', { a: 'both' });
     await untilReplicas(voter, 'both', 2);
     const first = await voter.api('PUT', `/cluster/members/${b.id}/drain`);
@@ -168,7 +165,6 @@ describe('members of which one votes', () => {
 
   test('a drain is blocked while no other member can take a configuration', async (t) => {
     const [voter, b] = await startMembers(t, 2);
-    await until('the cluster can drain', async () => (await voter.api('GET', '/cluster')).feature_level.current >= 3);
     await b.stop();
     await untilSeen(voter, [b], 'offline');
     await put(voter, 'only', { a: 'only' });

@@ -16,13 +16,12 @@ import { before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 
 import { code, lines } from '../lib/cli.mjs';
-import { formCluster, keysOf, startCluster } from '../lib/cluster.mjs';
+import { startCluster } from '../lib/cluster.mjs';
 import { configHelpers, readAt, report, tagsOf, tarOfFolder } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { callKey, transact, untilSaved } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { until, untilEqual } from '../lib/wait.mjs';
 
@@ -30,7 +29,6 @@ const CONFIGS = '/api/v1/configs';
 
 const contract = new Contract();
 const scope = fileScope();
-const released = releasedPrograms('0.2.0');
 let nodes;
 let node;
 
@@ -490,46 +488,10 @@ test('publishing fails visibly if no other member may read the content', async (
   assert.equal((await put(node, 'closed', { a: 'closed' })).changed, false);
 });
 
-test('a node without a cluster cannot publish; a released member holds no replica',
-  { skip: released.skip }, async (t) => {
-    const options = { cluster: '', discovery: ['exchange'] };
-    const [own, old] = await Promise.all(
-      [Firnd.start(t, options), Firnd.start(t, { ...options, program: released.firnd })]);
-    const dir = folderOf({ a: 'mixed' });
-    assert.match((await own.cli(['publish', 'mixed', dir])).err, /firn cluster new/);
-    assert.deepEqual((await own.api('GET', '/configs')).items, []);
-    assert.match((await old.cli(['publish', 'mixed', dir])).err, /^firn: The node runs an older release/);
-
-    await formCluster([old, own]);
-    await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
-    const [result] = lines((await own.cli(['publish', 'mixed', dir, '--json'])).out);
-    assert.equal(result.revision, 1);
-    for (const method of ['PUT', 'DELETE']) assert.equal((await callKey(old, method, 'firn/configs/mixed')).status, 400);
-    await until('the node is the only holder', async () => {
-      const { replicas, replicas_wanted: wanted } = await own.api('GET', '/configs/mixed');
-      return replicas === 1 && wanted === 1;
-    });
-  });
-
-test('firn publish does not wait for a released member that has just joined', { skip: released.skip }, async (t) => {
-  const options = { cluster: '', discovery: ['exchange'] };
-  const [own, old] = await Promise.all([Firnd.start(t, { ...options, args: ['--cluster.max_feature_level=1'] }),
-    Firnd.start(t, { ...options, program: released.firnd })]);
-  await formCluster([own, old]);
-  await until('both members are online', async () =>
-    (await own.api('GET', '/cluster')).members.filter((it) => it.state === 'online').length === 2);
-  await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
-  const done = await own.succeed(['publish', 'mixed', folderOf({ a: 'mixed' }), '--timeout', '20']);
-  assert.match(done.err, /no other member has a replica/);
-});
-
-test('the list is empty on a member whose leader runs a released version', { skip: released.skip }, async (t) => {
-  const options = { cluster: '', discovery: ['exchange'] };
-  const [own, old] = await Promise.all([Firnd.start(t, options),
-    Firnd.start(t, { ...options, program: released.firnd })]);
-  await formCluster([old, own]);
-  assert.deepEqual((await own.api('GET', '/configs')).items, []);
-  assert.equal((await keysOf(old)).leader, old.id);
+test('a node without a cluster cannot publish', async (t) => {
+  const lone = await Firnd.start(t, { cluster: '' });
+  await lone.fails(['publish', 'app', folderOf({ a: '1' })], code.failed, /firn cluster new/);
+  assert.deepEqual((await lone.api('GET', '/configs')).items, []);
 });
 
 test('content outlives its publisher, and stays readable without a majority', async () => {

@@ -10,14 +10,12 @@ import { addMember, admit, keysOf, startCluster, startNode } from '../lib/cluste
 import { configHelpers, readAt, tagsOf } from '../lib/configs.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { clusterId, newPublisher, refusals, statement } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const scope = fileScope();
 const { folderOf, tarOf } = configHelpers(scope);
-const released = releasedPrograms('0.3.0');
 const ci = newPublisher(scope);
 const other = newPublisher(scope, 'other');
 let member;
@@ -410,19 +408,4 @@ test('a consumer follows and reports, and never counts as a holder', async (t) =
   assert.equal(wanted, 2);
   assert.ok(holders.every((it) => it.node !== consumer.id));
   assert.deepEqual(await tagsOf(consumer, 'edge'), []);
-});
-
-test('a node of 0.3.0 serves a signed revision, and takes no signature', { skip: released.skip }, async (t) => {
-  const [old] = await startCluster(t, 1, { options: { program: released.firnd } });
-  const current = await addMember(t, old);
-  await publish(current, 'mixed', '1');
-  assert.equal(await readAt(old, 'mixed'), '1');
-  await old.fails(['publish', 'mixed', folderOf({ a: '2' }), '--sign', ci.file], code.failed, /too old/);
-  await newSite(t, 'mixed').refuses(old, /not signed/, '--publisher', ci.key);
-  await newSite(t, 'mixed').applies(old);
-
-  // The second run knows the hash of the file, but the node cannot reuse files.
-  const dir = folderOf({ a: '3' });
-  for (const outcome of [/^Published/, /already has/])
-    assert.match((await old.succeed(['publish', 'mixed', dir])).out, outcome);
 });

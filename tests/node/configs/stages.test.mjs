@@ -13,14 +13,12 @@ import { Deployment } from '../lib/deployment.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { runNginx } from '../lib/nginx.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
 
 const { folderOf } = configHelpers(fileScope());
-const released = releasedPrograms('0.4.0');
 
 const addConsumer = async (t, member, name, ...args) =>
   admit(member, await startNode(t, { name, discovery: ['exchange'], args }), '--consumer');
@@ -292,21 +290,6 @@ describe('stages', { concurrency: 3 }, () => {
     await until('the follower reports the refusal', async () => (await rolloutOf(hub)).counts.failed === 1);
     await publish('two', ci, '--stages', '1', '--settle', '0', '--wait', '--timeout', '30s');
     assert.deepEqual(site.runs(), ['one', 'two']);
-  });
-
-  test('followers of 0.4.0 get a revision after its stages, also under a leader of 0.4.0', { skip: released.skip }, async (t) => {
-    const [old] = await startCluster(t, 1, { options: { program: released.firnd } });
-    const node = await addMember(t, old, { name: 'new' });
-    const publish = (a, ...args) => ['publish', 'app', folderOf({ a }), ...args];
-    await node.succeed(publish('one'));
-    const canary = follow(t, node);
-    const late = [follow(t, old), follow(t, node, [], { client: released.firn })];
-    await untilTargets(node, 3);
-
-    await node.fails(publish('bad', '--stages', '100%', '--settle', '0', '--wait'), code.failed, /Upgrade .* knows no stages[^]*has halted/);
-    await node.succeed(publish('two', '--stages', '100%', '--settle', '0', '--wait'));
-    assert.deepEqual(canary.runs(), ['one', 'bad', 'one', 'two']);
-    assert.deepEqual(late.map(({ runs }) => runs()), [['one', 'two'], ['one', 'two']]);
   });
 });
 

@@ -10,7 +10,7 @@ import { before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 
 import { code } from '../lib/cli.mjs';
-import { admit, clusterOf, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { admit, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { FirnDoc } from '../lib/docs.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { fileScope } from '../lib/scope.mjs';
@@ -85,8 +85,6 @@ before(async () => {
   [a, b, former, honest, hostile] = await startNodes(scope,
     ['a', 'b', 'former', 'honest', 'hostile'], { discovery: ['exchange'] });
   await formCluster([a]);
-  await until('the feature level has risen',
-    async () => (await clusterOf(a)).feature_level.current >= 4);
   for (const node of [b, former]) await admit(a, node);
   for (const node of [honest, hostile]) await admit(a, node, '--consumer');
   image = await a.addImage('base:1');

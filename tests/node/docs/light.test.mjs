@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 
-import { admit, clusterOf, formCluster, startNodes } from '../lib/cluster.mjs';
+import { admit, formCluster, startNodes } from '../lib/cluster.mjs';
 import { FirnDoc } from '../lib/docs.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { fileScope } from '../lib/scope.mjs';
@@ -37,7 +37,6 @@ before(async () => {
   if (skip) return;
   [a, b, other, host] = await startNodes(scope, ['a', 'b', 'other', 'host'], { discovery: ['exchange'] });
   await formCluster([a]);
-  await until('the feature level has risen', async () => (await clusterOf(a)).feature_level.current >= 5);
   await admit(a, b);
   await admit(a, other);
   earlyKey = `image/early/1/${(await other.addImage('early:1')).hash}/`;

@@ -4,14 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { admit, formCluster, startNode } from '../lib/cluster.mjs';
-import { arrives, FirnDoc } from '../lib/docs.mjs';
+import { FirnDoc } from '../lib/docs.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { sql, storedEntries } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const DOCS = ['node-state', 'image-catalogue'];
-const old = releasedPrograms('0.2.0');
 
 const start = (t, options) => startNode(t, { discovery: ['exchange'], ...options });
 
@@ -26,9 +24,8 @@ const untilKeys = (node, subject, keys) => until(`the keys about the node are "$
   async () => await keysAbout(node, subject) === keys);
 
 /** Three members. The last one holds an image, and the others have its entries. */
-async function clusterWithImage(t, secondOptions) {
-  const nodes = await Promise.all([start(t, { args: ['--cluster.max_feature_level=1'] }),
-    start(t, secondOptions), start(t)]);
+async function clusterWithImage(t) {
+  const nodes = await Promise.all([start(t), start(t), start(t)]);
   const [founder, second, last] = nodes;
   await formCluster([founder, second, last]);
   await last.api('PUT', '/images/base/1', { body: Buffer.from('a disk') });
@@ -65,19 +62,6 @@ test('a removed node is forgotten, also by a member that was offline', { skip: l
   assert.equal(await keysAbout(founder, removed), '');
   await absent.api('GET', '/images/base/1');
 });
-
-test('a released member keeps the entries of a removed node, but cannot bring them back',
-  { skip: old.skip || lacking('sqlite3') }, async (t) => {
-    const [founder, released, removed] = await clusterWithImage(t, { program: old.firnd });
-    await removed.stop();
-    await founder.api('DELETE', `/cluster/members/${removed.id}`);
-    await untilKeys(founder, removed, '');
-    await syncBothWays(founder, released);
-    assert.equal(await keysAbout(founder, removed), '');
-    assert.equal(await keysAbout(released, removed), 'copy node state');
-    await new FirnDoc(released, 'metadata').put('later', 'x');
-    await arrives(new FirnDoc(founder, 'metadata'), 'later', 'x');
-  });
 
 test('the entries of a node return when the node joins again', { skip: lacking('sqlite3') }, async (t) => {
   const [founder, , node] = await clusterWithImage(t);

@@ -3,13 +3,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { firn, lines } from '../lib/cli.mjs';
+import { lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
-
-const released = releasedPrograms('0.2.0');
 
 test('the removals of overwritten values share their commits', async (t) => {
   const node = await Firnd.start(t);
@@ -94,12 +91,5 @@ test('documents with their values', async (t) => {
     const second = await list(doc, `&limit=1000&cursor=${first.next}`);
     assert.equal(first.items.length, 64);
     assert.deepEqual([...first.items, ...second.items].map(({ key, value }) => ({ key, value })), entries);
-  });
-
-  await t.test('import and export work with a released node', { skip: released.skip }, async () => {
-    const url = (await Firnd.start(t, { program: released.firnd })).url('');
-    await firn(['docs', 'import', 'metadata'], { url, input: '[{"key":"a","value":1.0}]' });
-    const { out, err } = await firn(['docs', 'export', 'metadata'], { url });
-    assert.deepEqual([out, err], ['{"key":"a","value":"1.0"}\n', '']);
   });
 });

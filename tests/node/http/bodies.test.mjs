@@ -14,11 +14,9 @@ import { promisify } from 'node:util';
 import { startCluster } from '../lib/cluster.mjs';
 import { batchOf, noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.2.0');
 const JSON_TYPE = { 'content-type': 'application/json' };
 const TUS = { 'tus-resumable': '1.0.0' };
 const digestOf = (bytes, bits = 256) =>
@@ -80,8 +78,8 @@ async function checkDigests(node, [method, path, body, headers = {}], hasEffect)
   assert.equal(await hasEffect(), true, path);
 }
 
-/** The writes that the release 0.2.0 has too. `name` must be new. */
-async function checkReleasedWrites(node, prefix, name) {
+/** The writes of blobs, tags, images and documents. `name` must be new. */
+async function checkPlainWrites(node, prefix, name) {
   const content = noise(200_000);
   const has = (path) => () => exists(node, prefix + path);
   const doc = (await succeeds(node, 'POST', `${prefix}/docs`, { name })).json.id;
@@ -217,7 +215,7 @@ test('a cluster', async (t) => {
     for (const [prefix, name] of [['', 'near'], [far, 'far']]) {
       const has = (path) => () => exists(a, prefix + path);
       const count = async () => (await get(a, `${prefix}/blobs?limit=1000`)).items.length;
-      await checkReleasedWrites(a, prefix, name);
+      await checkPlainWrites(a, prefix, name);
       await checkResumable(a, prefix, `${name}-resumed`);
       await checkDigests(a, ['PUT', `${prefix}/cluster/kv/${name}`, 'value'], has(`/cluster/kv/${name}`));
       await checkDigests(a, ['PUT', `${prefix}/blobs?tag=sparse`, sparseOf(noise(1000)), SPARSE], has('/tags/sparse'));
@@ -256,13 +254,4 @@ test('the digest of a passed descriptor covers the file', async (t) => {
   assert.equal((await pass(WRONG)).code, 'digest_mismatch');
   assert.equal(await exists(node, '/tags/passed'), false);
   await succeeds(node, 'PUT', `/blobs/${(await pass(digestOf(content))).hash}`, content);
-});
-
-test('the digest is checked for a released member', { skip: old.skip }, async (t) => {
-  const node = await Firnd.start(t, { cluster: 'a secret of two nodes' });
-  const released = await Firnd.start(t, { cluster: 'a secret of two nodes', program: old.firnd });
-  const far = `/nodes/${released.id}/api/v1`;
-  await node.connect(released.peer);
-  await until('the member responds', () => exists(node, `${far}/tags`));
-  await checkReleasedWrites(node, far, 'old');
 });

@@ -5,10 +5,8 @@ import { test } from 'node:test';
 
 import { startCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.2.0');
 const STALE = '"999999"';
 const hashOf = (digit) => String(digit).repeat(64);
 
@@ -127,7 +125,6 @@ test('a cluster', async (t) => {
     await expect(412, send(a, 'PUT', '/cluster/kv/k', '5', match('"0"')));
     await checkResource(b, 'PUT', '/images/os/stable', [{ version: '1' }, { version: '2' }]);
 
-    await until('the cluster supports drains', async () => (await get(a, '/cluster')).json.feature_level.current >= 3);
     await checkResource(a, 'PUT', `/cluster/members/${b.id}/drain`, [undefined, undefined]);
     await checkDeletion(a, `/cluster/members/${b.id}/drain`);
   });
@@ -238,33 +235,4 @@ test('a single node', async (t) => {
     }
     assert.match((await patch('other')).json.detail, /has no version or channel other/);
   });
-});
-
-test('a released member never receives a condition that it would ignore', { skip: old.skip }, async (t) => {
-  const node = await Firnd.start(t, { cluster: 'a secret of two nodes' });
-  const released = await Firnd.start(t, { cluster: 'a secret of two nodes', program: old.firnd });
-  await node.connect(released.peer);
-  const far = `/nodes/${released.id}/api/v1`;
-  await until('the member responds', async () => (await get(node, `${far}/tags`)).status === 200);
-
-  for (const [method, path, body, headers] of [
-    ['PUT', '/tags/t', { hash: hashOf(1) }, match(STALE)],
-    ['PUT', '/tags/t', { hash: hashOf(1) }, noneMatch('*')],
-    ['DELETE', '/tags/t', undefined, match(STALE)],
-  ]) {
-    const { json } = await expect(400, send(node, method, far + path, body, headers));
-    assert.equal(json.code, 'condition_unsupported');
-    assert.match(json.detail, /too old to check the condition/);
-  }
-  await expect(404, get(node, `${far}/tags/t`));
-  const { etag } = await get(node, `${far}/limits`);
-  const patch = (headers) => send(node, 'PATCH', `${far}/limits`, { upload_bytes_per_s: 1e9 }, headers);
-  await expect(400, patch(noneMatch('*')));
-  await expect(412, patch(match(STALE)));
-  await expect(200, patch(match(etag)));
-
-  await released.call('PUT', '/api/v1/images/os/1', { body: 'disk' });
-  const promote = (...args) => released.cli(['images', 'promote', 'os:1', 'stable', ...args]);
-  assert.equal((await promote()).code, 0);
-  assert.match((await promote('--from=1')).err, /older version/);
 });

@@ -8,12 +8,10 @@ import { describe, test } from 'node:test';
 import { succeed } from '../lib/cli.mjs';
 import { admit, formCluster } from '../lib/cluster.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.6.0');
 const MIB = 1 << 20;
 
 const start = (t, name, { args = [], ...options } = {}) =>
@@ -323,17 +321,5 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     await a.addImage('other:2', MIB);
     await untilHolders(a, '');
     assert.ok(!await isStored(a, base));
-  });
-
-  test('a member fetches the base from a member that runs 0.6.0', { skip: old.skip }, async (t) => {
-    const [a, b] = await Promise.all([start(t, 'a', { program: old.firnd }), start(t, 'b')]);
-    await formCluster([a, b]);
-    const [base] = [await a.addImage('base:1'), await a.addImage('base:2')];
-    await a.succeed(['images', 'overlay', '--temporary', 'base:2', join(tempDir(t), 'vm')]);
-    assert.equal((await a.api('GET', '/overlays')).items.length, 1);
-    rmSync(await register(t, b, base));
-    await untilDeleted(b, 1);
-    await untilHolders(b, '1 on b');
-    assert.ok(await survivesPrune(b, base));
   });
 });

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { admit, clusterOf, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
+import { admit, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { hasReplica, holdersOf, storedEntries, untilValuesStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -14,8 +14,6 @@ const startNamed = (t, names, args) => startNodes(t, names, { discovery: ['excha
 
 async function formAtLevel3([founder, ...others]) {
   const invitation = await formCluster([founder]);
-  await until('the feature level has risen',
-    async () => (await clusterOf(founder)).feature_level.current >= 3);
   await joinAll(others, invitation);
 }
 
@@ -166,11 +164,5 @@ describe('members that leave', { concurrency: 4 }, () => {
     await until('"all" includes the ephemeral member', () => hasReplica(ephemeral, images[5]));
     const { items } = await a.api('GET', '/images/x/0/placement');
     assert.equal(items.at(-1).node, ephemeral.id);
-  });
-
-  test('a drain waits for feature level 3', async (t) => {
-    const [a] = await startNamed(t, 'a', ['--cluster.max_feature_level=2']);
-    await a.succeed(['cluster', 'new']);
-    await a.fails(['cluster', 'drain', 'a'], code.failed, /feature level 3/);
   });
 });

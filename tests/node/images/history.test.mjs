@@ -8,13 +8,10 @@ import { describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode, startWithSecret } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { asOwner } from '../lib/released.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { hasReplica } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
-
-const old = releasedPrograms('0.3.0');
-const recording = releasedPrograms('0.4.0');
 
 const ROLLBACK = ['images', 'rollback', 'os:stable'];
 
@@ -215,24 +212,15 @@ describe('the history of channels', { concurrency: 3 }, () => {
     assert.deepEqual((await b.api('GET', '/images')).items[0].channels, []);
   });
 
-  test('moves by a released node block a rollback, and the history is readable without a majority', { skip: old.skip }, async (t) => {
-    const [released] = await startCluster(t, 1, { options: { program: old.firnd } });
-    const node = await addMember(t, released);
-    await addVersions([node, released], 4);
+  test('the history is readable without a majority', async (t) => {
+    const [voter] = await startCluster(t, 1);
+    const node = await addMember(t, voter);
+    await addVersions([node, voter], 2);
     for (const version of [1, 2]) await move(node, version);
-    for (const version of [3, 2]) await move(released, version);
-    await node.fails(ROLLBACK, code.failed, /no recorded previous version/);
-    await released.fails(ROLLBACK, code.failed, /older version of Firn/);
-    await move(released, 3);
-    assert.deepEqual(await keptBy(node), ['2 previous', '3 channel', '4 last']);
-    await move(node, 4);
-    await node.succeed(ROLLBACK);
-    assert.equal(await versionOf(released), '3');
-
     await until('the node has applied the record', async () =>
-      /"from":"4"/.test((await node.call('GET', '/api/v1/cluster/kv/firn/history/os/stable?consistency=local')).body));
-    await released.stop();
-    assert.equal(await movesOf(node), '4>3 3>4 2?3 1>2 >1');
+      /"from":"1"/.test((await node.call('GET', '/api/v1/cluster/kv/firn/history/os/stable?consistency=local')).body));
+    await voter.stop();
+    assert.equal(await movesOf(node), '1>2 >1');
   });
 });
 
@@ -395,20 +383,5 @@ describe('outdated nodes', { concurrency: 3 }, () => {
     const last = await a.addImage('os:2', 20_000);
     assert.equal((await a.api('DELETE', '/images/os/2?report=true')).stale, false);
     await until('the only member releases its replica', async () => !await hasReplica(a, last));
-  });
-
-  test('a move by version 0.4.0 binds the channel to its content', { skip: recording.skip }, async (t) => {
-    const [released] = await startCluster(t, 1, { options: { program: recording.firnd } });
-    const node = await addMember(t, released);
-    await addVersions([released, node], 2);
-    await move(released, 1);
-    const { hash } = await node.api('GET', '/images/os/stable');
-    await released.succeed(['images', 'rm', 'os:1', '--hash', hash]);
-    await released.addImage('os:1', 200);
-    await until('the channel refuses the new content', async () =>
-      (await node.call('GET', '/api/v1/images/os/stable/content')).body.code === 'channel_unresolved');
-    await node.succeed(['images', 'rm', 'os:stable']);
-    await move(node, 1);
-    assert.equal(await versionOf(released), '1');
   });
 });

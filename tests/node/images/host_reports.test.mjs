@@ -9,13 +9,11 @@ import { describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { admit, startCluster, startNode } from '../lib/cluster.mjs';
 import { NbdClient } from '../lib/nbd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('0.5.0');
 const HOURS_S = 5 * 3600;
 
 async function addHost(t, member, name, { args = [], ...options } = {}) {
@@ -204,13 +202,5 @@ describe('host reports', { concurrency: 2 }, () => {
     assert.deepEqual(await Promise.all(hosts.map(async (it) => (await it.api('GET', '/images/os/stable')).version)), ['2', '1']);
     await survivor.succeed(promotion(1, '--wait'), { env });
     await untilListed(survivor, '1 completed 2/2');
-  });
-
-  test('nodes of 0.5.0 and current ones see the reports of each other', { skip: released.skip }, async (t) => {
-    const [hub] = await startCluster(t, 1, { options: { args: ['--cluster.max_feature_level=4'] } });
-    const [old] = await Promise.all([addHost(t, hub, 'old', { program: released.firnd }), addHost(t, hub, 'new')]);
-    await createRule(hub);
-    await release(t, hub, 1);
-    for (const node of [hub, old]) await untilListed(node, '1 completed 2/2');
   });
 });

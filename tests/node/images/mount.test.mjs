@@ -16,7 +16,6 @@ import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { cannotMount as skip, MountPoint } from '../lib/mount.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { serve } from '../lib/server.mjs';
 import { stateOf } from '../lib/stored.mjs';
@@ -26,7 +25,6 @@ import { STEP_MS, until, within } from '../lib/wait.mjs';
 const FAR = 1040 * MIB;
 const SMALL = [[0, randomBytes(MIB)], [4 * MIB, randomBytes(MIB)], [8 * MIB, randomBytes(1536)]];
 const NOBODY = 65534;
-const released = releasedPrograms('0.2.0');
 
 const assertBytes = (got, expected) => assert.ok(got.equals(expected), 'the file has other bytes');
 const names = async (path) => (await readdir(path)).sort();
@@ -536,16 +534,4 @@ test('errors name the cause and the remedy', { skip }, async (t) => {
     assert.match(result.err, message);
   }
   assert.equal(point.mounts, 0);
-});
-
-test('the images of a released node can be mounted', { skip: skip || released.skip }, async (t) => {
-  const node = await Firnd.start(t, { program: released.firnd });
-  const bytes = randomBytes(MIB);
-  await put(node, 'os/1', bytes);
-  const point = await MountPoint.create(t);
-  await point.mount(node.url(''));
-  assert.deepEqual(await dataRanges(point, 'os/latest'), [[0, MIB]]);
-  const kept = await open(point.path('os/1'));
-  await node.api('DELETE', '/images/os/1');
-  assertBytes(await kept.readFile().finally(() => kept.close()), bytes);
 });

@@ -11,16 +11,14 @@ import { promisify } from 'node:util';
 
 import { code } from '../lib/cli.mjs';
 import { formCluster } from '../lib/cluster.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { cannotMount } from '../lib/mount.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
-import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { asOwner } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.3.0');
 const noQemu = lacking('qemu-img');
 const BASE = randomBytes(1 << 20);
 
@@ -332,13 +330,5 @@ describe('registered overlays', { concurrency: 4 }, () => {
     await node.restart({ samePort: true });
     await copy;
     assert.ok(BASE.equals(readFileSync(`${file}.raw`)));
-  });
-
-  test('on a released node, an overlay is created with a warning', { skip: old.skip }, async (t) => {
-    const node = await Firnd.start(t, { program: old.firnd });
-    await node.api('PUT', '/images/base/1', { body: BASE });
-    assert.match((await node.succeed(['images', 'overlay', 'base:1', join(folder(t), 'vm.qcow2')])).err,
-      /warning: `firn images keep` can delete base:1 [^]*older version of Firn/);
-    await node.succeed(['images', 'rm', 'base:1', '--force']);
   });
 });

@@ -12,11 +12,10 @@ import { random } from '../lib/content.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { PASSWORD } from '../lib/login.mjs';
 import { parentQuery, patchOf, record } from '../lib/patch.mjs';
-import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { asOwner } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const GROUP = 16384;
-const old = releasedPrograms('0.3.0');
 
 const pathOf = ({ name, version, hash }, target = 'web/1') =>
   `/api/v1/images/${target}/patch?${new URLSearchParams(parentQuery({ name, version, hash }))}`;
@@ -184,17 +183,4 @@ test('patches', async (t) => {
     assert.equal((await call('PUT', '/api/v1/images/ci-a/1', { json: { hash: web.hash } })).status, 403);
     assert.equal((await call('PUT', '/api/v1/images/ci-a/1', { json: { hash } })).status, 201);
   });
-});
-
-test('a released node serves a version that has a parent, and keeps the field', { skip: old.skip }, async (t) => {
-  const [node, released] = await startWithSecret(t, {}, { program: old.firnd });
-  await node.connect(released.peer);
-  const base = randomBytes(100_000);
-  const parts = [['C', 70_000], ['D', randomBytes(10)]];
-  const parent = parentOf(await node.api('PUT', '/images/debian/1', { body: base }));
-  const { hash } = await checkPatch(node, parent, base, parts);
-  await node.api('PUT', '/images/web/1', { json: { hash, parent } });
-  await untilListed(released, 'web/1');
-  assert.ok(apply(base, parts).equals(await readDisk(released, 'web/1')));
-  assert.deepEqual((await released.api('PATCH', '/images/web/1', { json: { os: 'linux' } })).parent, parent);
 });

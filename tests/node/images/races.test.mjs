@@ -8,12 +8,9 @@ import { code } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { file as download, startOrigin } from '../lib/origin.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
-
-const old = releasedPrograms('0.8.0');
 
 test('each of two simultaneous uploads gets its own hash or status 409', async (t) => {
   const nodes = await startWithSecret(t, {}, {});
@@ -44,24 +41,22 @@ test('each of two simultaneous imports prints its own hash or fails', async (t) 
   }
 });
 
-for (const [name, options, skip] of [['a node', {}, false], ['a node that runs 0.8.0', { program: old.firnd }, old.skip]]) {
-  test(`a signed upload of the losing content to ${name} fails, and that content can still be signed`, { skip }, async (t) => {
-    const publisher = newPublisher(t);
-    const [a, b] = await startWithSecret(t, {}, options);
-    const cwd = writeFiles(tempDir(t), { first: 'the first disk', other: 'the other disk' });
-    const add = (node, file) => node.cli(['images', 'add', 'web:1', file, '--json', '--sign', publisher.file], { cwd });
-    const hashes = { first: JSON.parse((await add(a, 'first')).out).hash, other: JSON.parse((await add(b, 'other')).out).hash };
-    await a.connect(b.peer);
-    const listed = async () => (await b.api('GET', '/images')).items.map(({ hash }) => hash);
-    await until('both contents are listed', async () => (await listed()).length === 2);
-    const before = await listed();
-    const loser = before[0] === hashes.first ? 'other' : 'first';
+test('a signed upload of the losing content fails, and that content can still be signed', async (t) => {
+  const publisher = newPublisher(t);
+  const [a, b] = await startWithSecret(t, {}, {});
+  const cwd = writeFiles(tempDir(t), { first: 'the first disk', other: 'the other disk' });
+  const add = (node, file) => node.cli(['images', 'add', 'web:1', file, '--json', '--sign', publisher.file], { cwd });
+  const hashes = { first: JSON.parse((await add(a, 'first')).out).hash, other: JSON.parse((await add(b, 'other')).out).hash };
+  await a.connect(b.peer);
+  const listed = async () => (await b.api('GET', '/images')).items.map(({ hash }) => hash);
+  await until('both contents are listed', async () => (await listed()).length === 2);
+  const before = await listed();
+  const loser = before[0] === hashes.first ? 'other' : 'first';
 
-    const refusal = await add(b, loser);
-    assert.equal(refusal.code, code.failed);
-    assert.match(refusal.err, /different content/);
-    assert.doesNotMatch(refusal.err, /remove|images rm/);
-    await b.succeed(['images', 'sign', 'web:1', '--hash', hashes[loser], '--sign', publisher.file]);
-    assert.deepEqual(await listed(), before);
-  });
-}
+  const refusal = await add(b, loser);
+  assert.equal(refusal.code, code.failed);
+  assert.match(refusal.err, /different content/);
+  assert.doesNotMatch(refusal.err, /remove|images rm/);
+  await b.succeed(['images', 'sign', 'web:1', '--hash', hashes[loser], '--sign', publisher.file]);
+  assert.deepEqual(await listed(), before);
+});

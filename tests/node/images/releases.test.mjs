@@ -11,14 +11,12 @@ import { addMember, admit, startCluster, startNode, untilLinked } from '../lib/c
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Deployment } from '../lib/deployment.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { fileOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const scope = fileScope();
-const released = releasedPrograms('0.4.0');
 const MIB = 1 << 20;
 let hub;
 
@@ -375,14 +373,4 @@ describe('rollouts', { concurrency: 3 }, () => {
     await hub.fails(['cluster', 'label', 'moved', 'role'], code.usage, /must be KEY=VALUE/);
     await host.fails(['cluster', 'label', 'moved', 'a=b'], code.failed, /consumer/);
   });
-});
-
-test('a host of 0.4.0 ends a wait with its reason', { skip: released.skip }, async (t) => {
-  const [founder] = await startCluster(t, 1, { options: { args: ['--cluster.max_feature_level=4'] } });
-  const old = await addMember(t, founder, { name: 'old', program: released.firnd });
-  await founder.addImage('web:1');
-  await founder.succeed(['images', 'rollout', 'web:stable', '--all']);
-  await founder.fails(['images', 'promote', 'web:1', 'stable', '--wait'], code.failed, /old: it runs an older version/);
-  await founder.fails(['cluster', 'label', 'old', 'a=b'], code.failed, /older version/);
-  await old.fails(['images', 'rollout', 'web:stable'], code.failed, /older version/);
 });

@@ -13,13 +13,9 @@ import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
   from '../lib/stored.mjs';
 import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
 import { file, startOrigin } from '../lib/origin.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
-
-const old = releasedPrograms('0.2.0');
-const previous = releasedPrograms('0.3.0');
 
 const startNamed = (t, names, args) => startNodes(t, names, { discovery: ['exchange'], args });
 
@@ -231,18 +227,6 @@ describe('replicas', TOGETHER, () => {
     assert.equal(await policyOf(b, (await addImage(b, 'x:9')).ref), 'auto');
   });
 
-  test('a policy for later versions holds beside a node of 0.3.0', { skip: previous.skip || lacking('sqlite3') }, async (t) => {
-    const [a] = await startNamed(t, 'a', ['--cluster.max_feature_level=3']);
-    const released = await startNode(t, { name: 'old', program: previous.firnd, discovery: ['exchange'] });
-    await formCluster([a, released]);
-    await addImage(a, 'x:1');
-    await a.succeed(['images', 'copies', 'x', '2']);
-    await allHave([a, released], await addImage(a, 'x:2'));
-    await allHave([a, released], await addImage(released, 'x:3'));
-    assert.match((await released.succeed(['images', 'copies', 'x', '2'])).err,
-      /applies only to x:3\. Add later versions with --copies/);
-  });
-
   test('replicas avoid a node with a full disk, also after its restart, until space is freed',
     { skip: lacking('sqlite3') }, async (t) => {
     const scope = new Scope();
@@ -383,21 +367,6 @@ describe('replicas', TOGETHER, () => {
     await full.succeed(['images', 'keep', 'x', '--last', '1']);
   });
 
-  test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip || lacking('sqlite3') },
-    async (t) => {
-      const [a] = await startNamed(t, 'a');
-      const [founder, b] = await Promise.all([1, 2].map(() =>
-        startNode(t, { discovery: ['exchange'], program: old.firnd })));
-      await formCluster([founder, b, a], 'lab');
-      const image = await addImage(a, 'x:1');
-      await a.succeed(['images', 'copies', 'x:1', '3']);
-      await until('status names the cause', async () =>
-        /can hold one; \d nodes? ha(s|ve) not reported yet/.test((await a.cli(['status'])).out));
-      await b.stopAndRestart({ samePort: true });
-      await allHave([a, b], image);
-      await a.succeed(['rm', '--force', image.hash]);
-    });
-
   test('a replica that was lost while its node was down is fetched again', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const removed = await replicate([a, b], 'x:1');
@@ -406,7 +375,7 @@ describe('replicas', TOGETHER, () => {
       (await placement(a, untagged).catch(() => ({}))).online === 1);
     await b.kill9();
     rmSync(fileOf(b, removed.hash));
-    // Released versions let clients do this.
+    // A data directory of an early release can lack this tag, which clients could delete.
     await sql(b, "DELETE FROM tags WHERE name = 'image:y:1'");
     await b.restart({ samePort: true });
     await allHave([b], removed);

@@ -15,13 +15,11 @@ import { lacking } from '../lib/installed.mjs';
 import { cannotMount, MountPoint } from '../lib/mount.mjs';
 import { NbdClient, REP, startWithNbd } from '../lib/nbd.mjs';
 import { digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { clusterId, newPublisher, refusals } from '../lib/signing.mjs';
-import { hasReplica, untilValuesStored } from '../lib/stored.mjs';
+import { hasReplica } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.3.0');
 const noQemu = lacking('qemu-img');
 const EARLIER = '2001-01-01T00:00:00.000Z';
 
@@ -248,29 +246,28 @@ describe('signed versions', { concurrency: 3 }, () => {
       });
   });
 
-  for (const [release, { firnd: program, skip }] of [['this version', {}], ['0.5.0', releasedPrograms('0.5.0')]])
-    test(`only adding a version undoes its missed removal by a node of ${release}`, { skip }, async (t) => {
-      const [remover, editor] = await startWithSecret(t, { program }, 'editor');
-      const refs = ['added:1', 'copied:1', 'labelled:1', 'signed:1'];
-      const { path } = newDisk(t);
-      await editor.connect(remover.peer);
-      for (const ref of refs) await remover.succeed(['images', 'add', ref, path]);
-      await lists(editor, refs);
-      await editor.stop();
-      for (const ref of refs) await remover.succeed(['images', 'rm', ref]);
-      await remover.stop();
-      await editor.restart({ samePort: true });
-      await editor.api('PUT', '/images/copied/1/placement', { json: { replicas: 2 } });
-      for (const os of ['linux', 'bsd']) await editor.api('PATCH', '/images/labelled/1', { json: { labels: { os } } });
-      await editor.succeed(['images', 'sign', 'signed:1', '--sign', newPublisher(t).file]);
-      await editor.succeed(['images', 'add', 'added:1', path]);
-      await remover.restart({ samePort: true });
-      await editor.connect(remover.peer);
-      for (const node of [editor, remover]) await lists(node, ['added:1']);
-      await editor.succeed(['images', 'add', 'signed:1', path]);
-      await editor.api('PATCH', '/images/signed/1', { json: { os: 'linux' } });
-      await until('the edit has arrived', async () => (await listed(remover))[1]?.os === 'linux');
-    });
+  test('only adding a version undoes its missed removal', async (t) => {
+    const [remover, editor] = await startWithSecret(t, 'remover', 'editor');
+    const refs = ['added:1', 'copied:1', 'labelled:1', 'signed:1'];
+    const { path } = newDisk(t);
+    await editor.connect(remover.peer);
+    for (const ref of refs) await remover.succeed(['images', 'add', ref, path]);
+    await lists(editor, refs);
+    await editor.stop();
+    for (const ref of refs) await remover.succeed(['images', 'rm', ref]);
+    await remover.stop();
+    await editor.restart({ samePort: true });
+    await editor.api('PUT', '/images/copied/1/placement', { json: { replicas: 2 } });
+    for (const os of ['linux', 'bsd']) await editor.api('PATCH', '/images/labelled/1', { json: { labels: { os } } });
+    await editor.succeed(['images', 'sign', 'signed:1', '--sign', newPublisher(t).file]);
+    await editor.succeed(['images', 'add', 'added:1', path]);
+    await remover.restart({ samePort: true });
+    await editor.connect(remover.peer);
+    for (const node of [editor, remover]) await lists(node, ['added:1']);
+    await editor.succeed(['images', 'add', 'signed:1', path]);
+    await editor.api('PATCH', '/images/signed/1', { json: { os: 'linux' } });
+    await until('the edit has arrived', async () => (await listed(remover))[1]?.os === 'linux');
+  });
 
   test('the restoration of a signature undoes neither a withdrawal nor a deletion', async (t) => {
     const ci = newPublisher(t);
@@ -410,22 +407,5 @@ describe('signed versions', { concurrency: 3 }, () => {
     const replaced = origin.serve('/replaced.img', file(bytes));
     const failed = await node.call('POST', '/api/v1/images/free/1/import?wait=30', { json: { url: replaced, hash } });
     assert.match(JSON.stringify(failed.body), /does not have the requested hash/);
-  });
-
-  test('a node of 0.3.0 carries signatures, and is not asked to store one', { skip: old.skip || lacking('sqlite3') }, async (t) => {
-    const ci = newPublisher(t);
-    const [publisher, released, host] =
-      await startWithSecret(t, 'publisher', { program: old.firnd }, { args: trusting(ci.entry()) });
-    await released.connect(publisher.peer);
-    await addSigned(t, publisher, 'debian:1', ci);
-    await lists(released, ['debian:1']);
-    await untilValuesStored(released, 'image-catalogue');
-    await publisher.stop();
-    await released.api('PATCH', '/images/debian/1', { json: { os: 'linux' } });
-    await host.connect(released.peer);
-    await until('the host lists the edited version', async () => (await listed(host))[0]?.os === 'linux');
-
-    assert.notEqual((await released.cli(['images', 'add', 'debian:2', newDisk(t).path, '--sign', ci.file])).code, 0);
-    await lists(released, ['debian:1']);
   });
 });

@@ -11,13 +11,11 @@ import { addMember, admit, startCluster, startNode, untilNodes } from '../lib/cl
 import { lacking } from '../lib/installed.mjs';
 import { callKey } from '../lib/kv.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { asOwner } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { clusterId, newPublisher, statement } from '../lib/signing.mjs';
 import { hasReplica } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
-
-const old = releasedPrograms('0.3.0');
 
 const trusting = (publisher) => [`--trust.publishers=${publisher.entry('debian')}`];
 const ask = (node, method, path, json) => node.call(method, `/api/v1${path}`, { json });
@@ -251,19 +249,6 @@ describe('signed channels', { concurrency: 3 }, () => {
     for (const [word, version] of [['2', '2'], ['3', '3'], ['latest', '3']])
       assert.equal((await host.api('GET', `/images/debian/${word}`)).version, version);
     assert.equal(await channelsOf(host), '');
-  });
-
-  test('a released member reads a signed channel, and its moves count as unsigned', { skip: old.skip }, async (t) => {
-    const ci = newPublisher(t);
-    const [released] = await startCluster(t, 1, { options: { program: old.firnd } });
-    const host = await addMember(t, released, { args: trusting(ci) });
-    await addVersions(t, [host, released], ci, 2);
-    await promote(host, 1, '--sign', ci.file);
-    await serves(released, 'stable=1');
-    assert.equal((await released.api('GET', '/images/debian/stable')).version, '1');
-    await released.api('PUT', '/images/debian/stable', { json: { version: '2' } });
-    await refuses(host, /^stable: it is not signed$/);
-    assert.equal((await host.api('GET', '/images/debian/stable')).version, '1');
   });
 
   test('a refused move keeps neither a deleted version nor its replica', { skip: lacking('sqlite3') }, async (t) => {

@@ -12,7 +12,6 @@ import { admit, formCluster, startCluster, startNode, untilLinked } from '../lib
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { MIB } from '../lib/disk_image.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -21,8 +20,8 @@ const READ = 65536;
 const CROSS_SITE = 'firn_transfer_cross_site_bytes_total';
 
 test('a site fetches an image from outside about once', async (t) => {
-  const start = (name, args, options) => startNode(t, { name, args, discovery: ['exchange'], ...options });
-  const [origin, ...site] = await Promise.all([start('origin', ['--limits.upload=2MiB', '--cluster.max_feature_level=3']),
+  const start = (name, args) => startNode(t, { name, args, discovery: ['exchange'] });
+  const [origin, ...site] = await Promise.all([start('origin', ['--limits.upload=2MiB']),
     ...['a', 'b', 'c'].map((name) => start(name, ['--node.labels=site=oslo']))]);
   const [a, b, c] = site;
   await formCluster([origin, ...site]);
@@ -86,17 +85,6 @@ test('a site fetches an image from outside about once', async (t) => {
     await get(a);
     const copies = await copiesDuring([b], () => get(b));
     assert.ok(copies < 0.2, `${copies} copies`);
-  });
-
-  const old = releasedPrograms('0.3.0');
-  await t.test('a neighbour of 0.3.0 serves what it has', { skip: old.skip }, async () => {
-    const released = await admit(origin, await start('old', ['--node.labels=site=oslo'], { program: old.firnd }));
-    await untilKnown(4);
-    const file = await addFile();
-    await released.fetch({ hash: file.hash, peers: [origin.peer] });
-    const copies = await copiesDuring([a], () => a.fetch({ hash: file.hash, peers: [origin.peer] }));
-    assert.ok(copies < 0.9, `${copies} copies`);
-    await assertHas(a, file);
   });
 
   await t.test('a neighbour that stalls blocks no download', async () => {

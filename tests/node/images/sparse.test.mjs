@@ -9,12 +9,11 @@ import { test } from 'node:test';
 import { admit, startNode, startWithSecret } from '../lib/cluster.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { Iroh035 } from '../lib/iroh.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.2.0');
 const SIZE = 512 * MIB;
 const DATA = 2 * MIB;
 const QUOTA = '--store.quota=32MiB';
@@ -103,17 +102,15 @@ test('a neighbour counts the data of a replica against its limit, also after a r
     assert.equal(await hasReplica(a, { ref: 'dense:1' }), false);
   });
 
-test('a sparse image fits even if only a released node has it', { skip: old.skip }, async (t) => {
-  const [a, b, released] = await startWithSecret(t, { args: [QUOTA] }, {}, { program: old.firnd });
+test('a sparse image fits even if only stock iroh has it', async (t) => {
+  const [[a, b], iroh] = await Promise.all([startWithSecret(t, { args: [QUOTA] }, {}), Iroh035.start(t)]);
   const path = writeSparse(join(tempDir(t), 'disk.raw'), 48 * MIB, [[40 * MIB, randomBytes(DATA)]]);
-  await released.addFile(path);
-  await Promise.all([a, b].map((node) => node.connect(released.peer)));
+  await a.connect(b.peer);
   const image = JSON.parse(await b.output(['images', 'add', '--json', 'sparse:1', path]));
   await untilListed(a, image);
-  await untilListed(released, image);
   await b.stop();
 
-  const done = await a.fetch({ hash: image.hash, peers: [released.peer] });
+  const done = await a.fetch({ ticket: await iroh.ticket(await iroh.addFile(path)) });
   assert.equal(done.saved_zeros, 0);
   assert.ok(isAbout((await a.api('GET', '/storage')).allocated, DATA));
 });

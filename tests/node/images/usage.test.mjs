@@ -3,21 +3,17 @@
 // release a replica: it inspects that node's disk.
 
 import assert from 'node:assert/strict';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { formCluster, startWithSecret } from '../lib/cluster.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { hasReplica, holdersOf, sql, stateOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
-
-const old = releasedPrograms('0.2.0');
 
 const lines = (text) => text.trimEnd().split('\n');
 
@@ -278,29 +274,4 @@ describe('images in use', { concurrency: 4 }, () => {
     for (const args of [['2', '--min', '1'], ['auto', '--unused-after', 'soon'], ['auto', '--unused-after', '7']])
       assert.equal((await a.cli(['images', 'copies', 'base', ...args])).code, code.usage);
   });
-
-  test('auto: a released node keeps its replica, and other nodes do not wait for it', { skip: old.skip || lacking('sqlite3') },
-    async (t) => {
-      const cluster = randomUUID();
-      const start = (name, options) =>
-        Firnd.start(t, { cluster, args: [`--node.name=${name}`, '--images.grace=1s'], ...options });
-      const [released, a, b] = await Promise.all([start('old', { program: old.firnd }), start('a'), start('b')]);
-      for (const [from, to] of [[a, released], [b, released], [a, b]]) await from.connect(to.peer);
-      const first = await released.addImage('base:1', 300_000);
-      await until('a knows the replica', async () =>
-        (await a.api('GET', `${pathOf(first)}/placement`).catch(() => ({}))).online === 1);
-      await a.succeed(['images', 'copies', 'base', 'auto']);
-      const next = await a.addImage('base:2', 300_000);
-      await until('the new nodes have the minimum', async () => (await holdersOf([a, b], next)).length === 2);
-      await until('one new node completes the minimum', async () => (await holdersOf([a, b], first)).length === 1);
-      await explains(a, first, /^old\tyes\t.*older version of Firn, which keeps its replica/m);
-      assert.deepEqual((await released.api('GET', '/tags')).items.map((tag) => tag.name), ['image:base:1']);
-      assert.match((await a.succeed(['images', 'keep', 'base', '--last', '2'])).err,
-        /warning: old runs an older version of Firn, so its VMs may use/);
-
-      for (const args of [['copies', 'base', 'auto'], ['keep', 'base', '--last', '1'], ['ls', '--in-use']])
-        assert.match((await released.cli(['images', ...args])).err, /runs an older version of Firn/);
-      await released.succeed(['images', 'show', 'base:1']);
-      await released.succeed(['images', 'copies', 'base', 'none']);
-    });
 });

@@ -2,6 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { addMember, startCluster } from '../lib/cluster.mjs';
@@ -10,12 +12,9 @@ import {
   LISTED, noNginx, startImport, startNginx, sum, untilEnded, untilPhase, untilTransfer, xz,
 } from '../lib/imports.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { callKey, leaderOf } from '../lib/kv.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { leaderOf } from '../lib/kv.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
-
-const released = releasedPrograms('0.2.0');
 
 /** Wait until every import has completed, and return the transfers. */
 async function completed(nodes, started) {
@@ -142,26 +141,25 @@ test('a node downloads by itself after the lease of a lost node, and without a m
     await completed([other], [await startImport(other, 'alone/1', { url: nginx.put('alone', 'a disk') })]);
   });
 
-test('a released member reads an imported version, and learns no credentials',
-  { skip: noNginx || released.skip }, async (t) => {
-    const nginx = await startNginx(t);
-    const [old] = await startCluster(t, 1, { options: { program: released.firnd } });
-    const node = await addMember(t, old, { args: [LISTED] });
-    const url = nginx.put('disk.raw', 'a disk');
-    const json = { url: `${url.replace('//', '//user:hunter2@')}?sig=hunter2`, checksum: sum('a disk') };
-    // The released node forwards the scopes of its caller, which do not contain `import`.
-    const token = await old.newToken('ci', 'operator');
-    const started = await old.api('POST', `/nodes/${node.id}/api/v1/images/disk/1/import`,
-      { json, headers: { authorization: `Bearer ${token}` } });
-    await completed([node], [started]);
-    await until('the released node has the version', async () =>
-      (await old.call('GET', '/api/v1/images/disk/1')).status === 200);
-    assert.equal((await old.api('GET', '/images/disk/1')).origin.url, url);
-    assert.equal(String(await old.api('GET', '/images/disk/1/disk')), 'a disk');
+test('a member reads an imported version, and learns no credentials', { skip: noNginx }, async (t) => {
+  const nginx = await startNginx(t);
+  const [other] = await startCluster(t, 1);
+  const node = await addMember(t, other, { args: [LISTED] });
+  const url = nginx.put('disk.raw', 'a disk');
+  const json = { url: `${url.replace('//', '//user:hunter2@')}?sig=hunter2`, checksum: sum('a disk') };
+  const token = await other.newToken('ci', 'operator');
+  const started = await other.api('POST', `/nodes/${node.id}/api/v1/images/disk/1/import`,
+    { json, headers: { authorization: `Bearer ${token}` } });
+  const [{ hash }] = await completed([node], [started]);
+  await until('the other member has the version', async () =>
+    (await other.call('GET', '/api/v1/images/disk/1')).status === 200);
+  assert.equal((await other.api('GET', '/images/disk/1')).origin.url, url);
+  assert.equal(String(await other.api('GET', '/images/disk/1/disk')), 'a disk');
 
-    const { key, value } = await until('the result is recorded', async () =>
-      (await old.api('GET', '/cluster/kv?prefix=firn/imports/')).items.find((item) => item.value.includes('hash')));
-    assert.doesNotMatch(key + value, /hunter2/);
-    assert.equal((await callKey(node, 'GET', key)).status, 404);
-    assert.equal((await callKey(old, 'PUT', key, { body: value })).status, 400);
+  // The API hides the record of the import, so the test reads the member's saved keys.
+  const keys = await until('the result is recorded', () => {
+    const saved = readFileSync(join(other.dir, 'raft/state'), 'latin1');
+    return /firn\/imports\//.test(saved) && saved.includes(hash) && saved;
   });
+  assert.doesNotMatch(keys, /hunter2/);
+});

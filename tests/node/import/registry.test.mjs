@@ -16,7 +16,6 @@ import { lacking } from '../lib/installed.mjs';
 import {
   assertLeavesNothing, certificate, compress, contentOf, file, inOrder, redirect, startImporter, startOrigin,
 } from '../lib/origin.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, guard, tempDir } from '../lib/scope.mjs';
 import { accepts, freePort } from '../lib/server.mjs';
 import { newPublisher } from '../lib/signing.mjs';
@@ -171,13 +170,6 @@ test('a registry of the test', { skip: lacking('openssl') }, async (t) => {
 
   await t.test('a registry without TLS needs oci+http', async () => {
     assert.match(await failure(node, { url: `oci://${plain.address}/app:1` }), /without TLS needs.*oci\+http:/);
-  });
-
-  const old = releasedPrograms('0.3.0');
-  await t.test('a released node is reported as too old', { skip: old.skip }, async (s) => {
-    const released = await startImporter(s, plain.address, { program: old.firnd });
-    await released.fails(['images', 'add', 'app:1', `oci+http://${plain.address}/app:1`], code.failed,
-      /older version of Firn/);
   });
 
   await t.test('content that does not match its digest publishes nothing', async () => {

@@ -30,16 +30,16 @@ function addressesOf(invitation) {
   const bits = [...invitation.slice('join'.length)].map((c) =>
     'abcdefghijklmnopqrstuvwxyz234567'.indexOf(c).toString(2).padStart(5, '0')).join('');
   const bytes = bits.match(/.{8}/g).map((byte) => parseInt(byte, 2));
-  assert.equal(bytes[0], 1, 'released nodes know only this version');
+  assert.equal(bytes[0], 1, 'the version of the format');
   const [count, ...rest] = bytes.slice(1 + 32 + 16);
-  assert.ok(count <= 3, 'released nodes refuse more addresses');
+  assert.ok(count <= 3, 'an invitation has at most three addresses');
   const all = Array.from({ length: count }, () => {
     const ip = rest.shift() === 0 ? rest.splice(0, 4).join('.') : formatIpv6(rest.splice(0, 16));
     const port = rest.splice(0, rest.findIndex((byte) => byte < 128) + 1)
       .reduceRight((sum, byte) => sum * 128 + (byte & 127), 0);
     return `${ip}:${port}`;
   });
-  assert.deepEqual(rest, [], 'released nodes refuse trailing bytes');
+  assert.deepEqual(rest, [], 'no bytes follow the addresses');
   return all;
 }
 

@@ -9,13 +9,11 @@ import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { file, startImport, startImporter, startOrigin } from '../lib/origin.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MB = 1e6;
 const contract = new Contract();
 const skip = netnsMissing();
-const released = releasedPrograms('0.2.0');
 const limit = (node, json) => node.api('PATCH', '/limits', { json });
 const allDay = (rates) => ({ json: { items: [{ from: '00:00', to: '24:00', ...rates }] } });
 
@@ -171,15 +169,5 @@ describe('the bottleneck', { concurrency: true }, () => {
     const { kind } = await untilBottleneck(node, stalled.id, 'limited by the web server or the link to it');
     assert.equal(kind, 'origin');
     await assertLimit(node, limited.id, "limited by this transfer's speed limit", 'download_limit', 'transfer', 20_000);
-  });
-
-  test('is not guessed if the sender is a released node', { skip: released.skip }, async (t) => {
-    const { elm, node } = await startPair(t,
-      { program: released.firnd, args: ['--limits.upload=100kB'] });
-    const id = await startFetch(node, elm, 450_000);
-    const kinds = new Set();
-    for await (const { data } of node.transferEvents(id)) kinds.add(data.bottleneck?.kind);
-    assert.equal((await node.transfer(id)).state, 'completed');
-    for (const guess of ['link', 'upload_limit', 'peer_disk']) assert.ok(!kinds.has(guess), guess);
   });
 });

@@ -5,14 +5,12 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
 import { join, startHosts } from '../lib/cables.mjs';
-import { admit, clusterOf, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { admit, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const RATE_BPS = 100_000;
-const old = releasedPrograms('0.6.0');
 
 async function startFlow(from, to) {
   const { hash } = await from.addBytes(randomBytes(60 * RATE_BPS));
@@ -30,7 +28,6 @@ const untilFlows = (observer, ...pairs) => until(`the topology has ${pairs.lengt
 test('in a cluster', async (t) => {
   const [member, a, b, c] = await startNodes(t, ['member', 'a', 'b', 'c'], { discovery: ['exchange'], args: ['--node.labels=site=lab'] });
   await formCluster([member]);
-  await until('the feature level has risen', async () => (await clusterOf(member)).feature_level.current >= 5);
   for (const node of [a, b, c]) await admit(member, node, '--consumer');
   await until('all consumers have a link', async () => (await b.api('GET', '/topology?flows=false')).links.length === 3);
 
@@ -77,7 +74,6 @@ test('in a cluster', async (t) => {
 test('a relayed consumer has its link, and its flow does not name the relay', { skip: netnsMissing() }, async (t) => {
   const { nodes, nodes: { far, near, host } } = await startHosts(t, ['far', 'near', 'host'], [['far', 'near'], ['near', 'host']]);
   await join(nodes, 'far', [['near', 'far']]);
-  await until('the feature level has risen', async () => (await clusterOf(near)).feature_level.current >= 5);
   await admit(near, host, '--consumer');
   await until('the consumer has a link to each member', async () => (await near.topology()).links
     .filter(({ from, to }) => [from, to].includes(host.id)).map(({ path }) => path).sort().join() === 'ipv4,relay');
@@ -85,24 +81,21 @@ test('a relayed consumer has its link, and its flow does not name the relay', { 
   await untilFlows(near, [far, host]);
 });
 
-for (const [version, { firnd: program, skip }] of [['this version', {}], ['0.6.0', old]]) {
-  test(`without a cluster, beside a node of ${version}`, { skip }, async (t) => {
-    const [observer, a] = await startNodes(t, ['observer', 'a']);
-    const b = await startNode(t, { name: 'b', program });
-    for (const node of [observer, b]) await node.connect(a.peer);
-    await untilLinked(a, observer, b);
+test('without a cluster, only a request for the flows starts their reports', async (t) => {
+  const [observer, a, b] = await startNodes(t, ['observer', 'a', 'b']);
+  for (const node of [observer, b]) await node.connect(a.peer);
+  await untilLinked(a, observer, b);
 
-    const hellos = () => a.metric('firn_node_messages_total{type="hello",direction="in"}');
-    const before = await hellos();
-    await observer.succeed(['status']);
-    for (const node of [observer, b]) assert.match(await node.output(['topology']), /^node\t/);
-    assert.equal((await observer.api('GET', '/topology?flows=false')).flows, undefined);
-    assert.equal(await hellos(), before, 'these requests start no reports');
+  const hellos = () => a.metric('firn_node_messages_total{type="hello",direction="in"}');
+  const before = await hellos();
+  await observer.succeed(['status']);
+  for (const node of [observer, b]) assert.match(await node.output(['topology']), /^node\t/);
+  assert.equal((await observer.api('GET', '/topology?flows=false')).flows, undefined);
+  assert.equal(await hellos(), before, 'these requests start no reports');
 
-    await startFlow(a, b);
-    await startFlow(b, a);
-    const { nodes } = await untilFlows(observer, [a, b], [b, a]);
-    assert.deepEqual(nodes.map(({ role }) => role), [null, null, null]);
-    assert.ok(await hellos() > before);
-  });
-}
+  await startFlow(a, b);
+  await startFlow(b, a);
+  const { nodes } = await untilFlows(observer, [a, b], [b, a]);
+  assert.deepEqual(nodes.map(({ role }) => role), [null, null, null]);
+  assert.ok(await hellos() > before);
+});

@@ -8,14 +8,12 @@ import { test } from 'node:test';
 import { formCluster, untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const THREADS = 4;
 const STALL_POINTS = 10;
 const MIB = 1 << 20;
 const BYTES = randomBytes(40 * MIB);
-const released = releasedPrograms('0.5.0');
 
 const start = (t, { args = [], ...options } = {}) =>
   Firnd.start(t, { args: [`--p2p.threads=${THREADS}`, '--p2p.thread_rate=0', ...args], ...options });
@@ -89,14 +87,6 @@ test('a host with one core transfers in both directions without a transport thre
   }
   assert.ok((await b.getBytes(hash)).equals(BYTES));
   assert.equal(await small.metric('firn_quic_threads'), 0);
-});
-
-test('a sender of 0.5.0 records no ephemeral port', { skip: released.skip }, async (t) => {
-  const [a, b] = await Promise.all([Firnd.start(t, { program: released.firnd }), start(t)]);
-  const download = await beginDownload(a, b);
-  await download.advance();
-  await download.finish();
-  await assertKnowsOnePort(a, b);
 });
 
 test('a new limit applies to all connections together', async (t) => {

@@ -213,7 +213,7 @@ test('changes beside many keys are appended, and a backup or a crash keeps them'
   await node.untilLogged(/state is incomplete or damaged after revision/);
   assert.equal((await callKey(node, 'GET', 'key')).value, 'appended');
   assert.equal((await node.addBytes(rewritten.subarray(32))).hash, rewritten.toString('hex', 0, 32),
-    'after a stop, one hash covers the file, as released versions require');
+    'after a stop, one hash covers the file');
 });
 
 test('a backup warns of writes that are only in the Raft log, and its remedies keep them', async (t) => {

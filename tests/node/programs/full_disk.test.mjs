@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 
-import { clusterOf, formCluster, startNode } from '../lib/cluster.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { FullDisk } from '../lib/full_disk.mjs';
@@ -148,7 +148,6 @@ test('a member whose disk is full can be drained', { skip: lacking('sqlite3') },
     const full = await startNode(scope, { dir: `${disk.dir}/data` });
     const drain = (method) => successor.api(method, `/cluster/members/${full.id}/drain`);
     await formCluster([successor, full]);
-    await until('the feature level has risen', async () => (await clusterOf(full)).feature_level.current >= 5);
     const { hash } = await full.addBytes(noise(400_000), { tag: 'dump' });
     const image = await full.addImage('only:1');
     await until('the replica is reported', async () => (await storedEntries(successor, 'image-catalogue'))

@@ -75,8 +75,8 @@ for (const [role, flags] of [['member', []], ['consumer', ['--consumer']]]) {
   }));
 }
 
-test('a connected program learns of a removal, and keeps the name and the feature level', () => scoped(async (scope) => {
-  const host = await startNode(scope, { name: 'host', args: ['--cluster.max_feature_level=2'] });
+test('a connected program learns of a removal, and keeps the name', () => scoped(async (scope) => {
+  const host = await startNode(scope, { name: 'host' });
   const [other, removed] = await startNodes(scope, ['other', 'removed'], options);
   await formCluster([host, other, removed]);
   await untilLinked(other, host);
@@ -91,11 +91,6 @@ test('a connected program learns of a removal, and keeps the name and the featur
   await untilAudited(host, 'removeMember');
   assert.equal(await downloads(removed, host, hash), false);
   assert.equal((await other.peerNamed(host.id)).name, 'host');
-  await until('the program holds the level back', async () => {
-    const { feature_level: level } = await clusterOf(other);
-    assert.equal(level.current, 2);
-    return level.held_back_by.some((it) => it.id === host.id && it.reason === 'setting');
-  });
 }));
 
 test('a damaged member list and an invitation are errors, and an unused setting is a warning', () => scoped(async (scope) => {

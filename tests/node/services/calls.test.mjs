@@ -14,7 +14,6 @@ import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
 import { Raw } from '../lib/raw.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { delayed } from '../lib/udp_relay.mjs';
 import { until } from '../lib/wait.mjs';
@@ -534,13 +533,6 @@ test('calls of services have limits of their own', async () => {
   assert.equal((await alder.api('GET', '/nodes/birch/api/v1/node', { headers })).id, birch.id);
   for (const res of waiting) res.end();
   for (const { status } of await Promise.all(calls)) assert.equal(status, 200);
-});
-
-const released = releasedPrograms('0.2.0');
-test('a released node is too old for calls', { skip: released.skip }, async (t) => {
-  const old = await startMember(t, 'old', { program: released.firnd });
-  assertProblem(await call('old', 'POST', 'app'), 503, 'not_delivered', /^app on old: .* older version/);
-  assert.ok(await alder.isConnectedTo(old.id));
 });
 
 test('1,000 direct and 1,000 relayed calls beside a transfer are each delivered once',

@@ -1,5 +1,5 @@
-// Services on a consumer, and bursts of calls to examples/vm_service.py. One member runs 0.7.0,
-// if it was built. cluster/hostile_consumer covers a consumer that announces services.
+// Services on a consumer, and bursts of calls to examples/vm_service.py.
+// cluster/hostile_consumer covers a consumer that announces services.
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,22 +10,20 @@ import { before, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { Deployment } from '../lib/deployment.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { listen } from '../lib/server.mjs';
 import { startVmService } from '../lib/vm_service.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BURST = 50;
-const released = releasedPrograms('0.7.0');
 const scope = fileScope();
 const dir = tempDir(scope, '/tmp');
 const address = `unix:${dir}/echo.sock`;
-let site, member, older, host;
+let site, member, other, host;
 
 before(async () => {
-  site = await Deployment.start(scope, { consumers: ['hazel'], nodes: released.skip ? {} : { cedar: { programs: released } } });
-  [[member, , older], [host]] = [site.members, site.consumers];
+  site = await Deployment.start(scope, { consumers: ['hazel'] });
+  [[member, , other], [host]] = [site.members, site.consumers];
   await listen(scope, createServer(({ headers }, response) => response.end(headers['x-firn-caller-node'])), join(dir, 'echo.sock'));
 });
 
@@ -38,11 +36,6 @@ test('a consumer receives only the calls that name it', async () => {
   assert.equal(await caller.quiet('services', 'ls'), '');
   assert.match((await caller.terminal(['services', 'ls'])).screen, /listed only on that consumer/);
   assert.equal(await caller.quiet('--node', 'hazel', 'services', 'ls'), 'echo');
-});
-
-test('a member of 0.7.0 calls a consumer by name', { skip: released.skip }, async () => {
-  assert.equal(await older.output(['services', 'call', '--node', 'hazel', 'echo']), older.id);
-  await older.fails(['services', 'call', 'echo'], code.notFound, /no member offers/);
 });
 
 test('a consumer calls no service, not even its own', async () => {
@@ -75,7 +68,7 @@ test('vm_service.py handles simultaneous calls', async (t) => {
   }
 
   assert.equal(await call('PUT', 'web', { image: '--help' }), 400);
-  assert.equal(await call('PUT', 'web', { from: site.remote(older) }), 403);
+  assert.equal(await call('PUT', 'web', { from: site.remote(other) }), 403);
   assert.deepEqual(await burst(() => call('PUT', 'web')), { 201: 1, 200: BURST - 1 });
   await untilRunning(1);
   assert.equal(await call('PUT', 'web', { image: 'web:2' }), 409);

@@ -12,13 +12,11 @@ import { formCluster, startNode } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { listen } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1/services';
-const old = releasedPrograms('0.2.0');
 const contract = new Contract();
 const scope = fileScope();
 const dir = tempDir(scope, '/tmp');
@@ -48,14 +46,13 @@ const untilEvent = (node, fields) => until(`the event ${JSON.stringify(fields)}`
   return events.some(({ data }) => Object.entries(fields).every(([key, value]) => data[key] === value));
 });
 
-// The members learn only the address of the founder, which is a released node if there is one.
+// The members learn only the address of the founder.
 before(async () => {
-  const start = (name, args, options) =>
-    startNode(scope, { args: [`--node.name=${name}`, ...args], ...options });
+  const start = (name, args) => startNode(scope, { args: [`--node.name=${name}`, ...args] });
   [atlas, birch, hub] = await Promise.all([
     start('atlas', [`--http.listen=127.0.0.1:0,unix:${dir}/api.sock`, `--nbd.listen=unix:${dir}/nbd.sock`]),
     start('birch', []),
-    start('hub', [], old.skip ? {} : { program: old.firnd })]);
+    start('hub', [])]);
   invitation = await formCluster([hub, atlas, birch]);
 });
 
@@ -191,11 +188,6 @@ test('access.calls=none is named, and a removed node lists only its own services
   assert.deepEqual((await cedar.api('GET', '/services')).items.map(({ name }) => name), ['closed']);
   assert.match(await callError(cedar, 'vm'), /on cedar, which is not a member of a cluster/);
   await removeAll(atlas);
-});
-
-test('a released node is told how to reach a member without --address', { skip: old.skip }, async () => {
-  const { err } = await hub.cli(['cluster', 'join', invitation, '--address', atlas.peer.split('@')[1]]);
-  assert.match(err, /too old for --address\.\n +Run `firn connect ID@IP:PORT`/);
 });
 
 test('the services of an offline member are listed until the member is removed', async () => {

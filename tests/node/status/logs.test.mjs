@@ -11,7 +11,6 @@ import { Contract } from '../lib/contract.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh1 } from '../lib/iroh.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { record } from '../lib/speed.mjs';
@@ -19,8 +18,6 @@ import { until } from '../lib/wait.mjs';
 
 const WARNING = /transfer \d+ of \w+: failed/;
 const FAST_DETECTION = ['--peers.ping_interval=500ms', '--peers.dead_after=4s'];
-const released = releasedPrograms('0.2.0');
-const lastRelease = releasedPrograms('0.3.0');
 
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
 const owner = (node) => bearer(node.ownerToken());
@@ -319,11 +316,10 @@ test('lines outlive their node', async (t) => {
   });
 });
 
-test('shipping passes over released and refusing members, and drops a flood', { skip: released.skip }, async (t) => {
+test('shipping passes over refusing members, and drops a flood', async (t) => {
   const cluster = 'logs.test.secret';
-  const [sender, old, full, holder, outsider] = await Promise.all([
+  const [sender, full, holder, outsider] = await Promise.all([
     startNamed(t, 'sender', { cluster }),
-    startNamed(t, 'old', { cluster, program: released.firnd }),
     startNamed(t, 'full', { cluster, args: ['--log.held_max_bytes=0'] }),
     startNamed(t, 'holder', { cluster }),
     Iroh1.start(t)]);
@@ -331,7 +327,6 @@ test('shipping passes over released and refusing members, and drops a flood', { 
   // The lines accumulate while the sender has no holder.
   const FLOOD = 400;
   for (let i = 0; i < FLOOD; i++) await sender.call('DELETE', `/api/v1/tags/${'x'.repeat(900)}-${i}`);
-  await sender.connect(old.peer);
   await sender.connect(full.peer);
   await until('the refusal is reported', async () => /full: .*held_max_bytes/.test((await shipping(sender)).error));
   await sender.connect(holder.peer);
@@ -357,16 +352,16 @@ test('shipping passes over released and refusing members, and drops a flood', { 
   await until('the holder has the line from just before the stop', () => stored(holder, sender.id).includes('last-request'));
 });
 
-test('one request merges the logs of all nodes', { skip: lastRelease.skip }, async (t) => {
+test('one request merges the logs of all nodes', async (t) => {
   const start = (name, { args = [], ...options } = {}) =>
     startNamed(t, name, { args: [...FAST_DETECTION, '--log.level=debug', ...args], ...options });
   const env = { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: '-60',
     ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
   const nodes = await Promise.all([start('entry'), start('all', { env, args: ['--log.ship_level=off'] }),
-    start('old', { program: lastRelease.firnd }), start('closed', { args: ['--access.calls=none'] })]);
-  const [entry, behind, old] = nodes;
-  const readable = [entry, behind, old];
-  await formCluster([old, ...nodes.filter((node) => node !== old)]);
+    start('other'), start('closed', { args: ['--access.calls=none'] })]);
+  const [entry, behind, other] = nodes;
+  const readable = [entry, behind, other];
+  await formCluster(nodes);
   await until('all are online', async () =>
     (await entry.api('GET', '/nodes')).items.filter(({ state }) => state === 'online').length === nodes.length);
 
@@ -428,10 +423,10 @@ test('one request merges the logs of all nodes', { skip: lastRelease.skip }, asy
     const token = async (name, ...scopes) =>
       bearer((await entry.api('POST', '/tokens', { json: { name, scopes }, ...owner(entry) })).token);
     const viewed = await merged('text=paged-last', await token('viewer', 'viewer'));
-    assert.deepEqual([sources(viewed), missing(viewed)], [['all', 'entry', 'old'], { closed: 'node_refused' }]);
+    assert.deepEqual([sources(viewed), missing(viewed)], [['all', 'entry', 'other'], { closed: 'node_refused' }]);
     const status = await token('status', 'node:read');
     assert.deepEqual(sources(await merged('text=paged-last', status)), []);
-    assert.deepEqual(sources(await merged('text=serving+on', status)), ['all', 'entry', 'old']);
+    assert.deepEqual(sources(await merged('text=serving+on', status)), ['all', 'entry', 'other']);
     assert.equal((await entry.call('GET', '/api/v1/logs?all=true', await token('blobs', 'blobs:read'))).status, 403);
 
     const local = await merged('text=paged-last', {});
@@ -442,34 +437,12 @@ test('one request merges the logs of all nodes', { skip: lastRelease.skip }, asy
   });
 
   await t.test('invalid requests are refused, and `node=all` names a node', async () => {
-    for (const query of ['all=true&node=old', 'all=true&wait=1', 'all=true&cursor=1763633472345', 'all=true&cursor=',
+    for (const query of ['all=true&node=other', 'all=true&wait=1', 'all=true&cursor=1763633472345', 'all=true&cursor=',
       'tail=1', 'all=true&tail=0', 'all=true&tail=1&since=1', 'before=2&since=1', 'all=yes'])
       assert.equal((await entry.call('GET', `/api/v1/logs?${query}`, owner(entry))).status, 400, query);
     assert.match(JSON.stringify((await entry.call('GET', '/api/v1/logs?all=true&cursor=zz', owner(entry))).body),
       /`next_cursor` or `previous_cursor`/);
     assert.equal((await entry.api('GET', '/logs?node=all', owner(entry))).shipped.id, behind.id);
-  });
-
-  await t.test('a node of 0.3.0 that rejects a field is reported as too old', async () => {
-    assert.match((await old.cli(['cluster', 'invite', '--consumer'])).err, /too old for --consumer/);
-  });
-
-  await t.test('the client merges the logs itself at a released node', async () => {
-    await mark('merged-1');
-    const { out, err } = await old.succeed(['logs', '--all']);
-    const times = out.trim().split('\n').map((line) => line.split(' ')[1]);
-    assert.deepEqual(times, times.toSorted());
-    assert.deepEqual(out.match(/^\w+(?= .*merged-1)/gm).sort(), ['all', 'entry', 'old']);
-    assert.match(err, /closed: /);
-
-    const follower = startClient(['logs', '--all', '--follow', '-n', '1'], { url: old.url(''), ...old.cliOptions });
-    t.after(() => follower.kill());
-    let followed = '';
-    follower.stdout.on('data', (bytes) => { followed += bytes; });
-    await until('the client prints lines', () => /^all /m.test(followed));
-    await mark('merged-2');
-    await until('the client prints each new line once', () => followed.match(/merged-2/g)?.length === 3);
-    follower.kill();
   });
 
   await t.test('following loses no line of a node whose clock is behind, or that was offline', async () => {
@@ -483,7 +456,7 @@ test('one request merges the logs of all nodes', { skip: lastRelease.skip }, asy
     await mark('followed-2');
     await behind.stop();
     const during = await merged(`text=followed-&cursor=${first.next_cursor}`);
-    assert.deepEqual([sources(during), missing(during).all], [['entry', 'old'], 'node_unreachable']);
+    assert.deepEqual([sources(during), missing(during).all], [['entry', 'other'], 'node_unreachable']);
     await behind.restart({ samePort: true });
     const after = await until('the node is read again', async () => {
       const page = await merged(`text=followed-&cursor=${during.next_cursor}`);

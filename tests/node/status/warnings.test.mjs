@@ -10,14 +10,12 @@ import { code, lines } from '../lib/cli.mjs';
 import { admit, formCluster, startNode, startNodes, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { leaderOf } from '../lib/kv.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPrivateKey } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 /** @typedef {import('../lib/firnd.mjs').Firnd} Firnd */
 
-const released = releasedPrograms('0.7.0');
 const NODE = { discovery: ['exchange'] };
 const UNCLEAN = /\w+(?= is starting after an unclean shutdown)/;
 const LOST = /(?<=lost contact with )\w+/;
@@ -98,24 +96,14 @@ describe('warnings', { concurrency: true }, () => {
     await restored.stop();
   });
 
-  test('an upgrade is clean unless the older version has crashed', { skip: released.skip }, async (t) => {
-    const node = await startNode(t, { name: 'atlas', program: released.firnd });
-    await node.stopAndRestart({ program: process.env.FIRND });
-    await assertWarnings(node, UNCLEAN, []);
-    await node.stopAndRestart({ program: released.firnd });
-    await node.killAndRestart({ program: process.env.FIRND });
-    await assertWarnings(node, UNCLEAN, ['atlas: atlas']);
-  });
-
   test('a crash is a loss, and a stop or a departure is not', async (t) => {
-    const hosts = [...await startNodes(t, ['crashes', 'stops', 'leaves'], NODE),
-      await startNode(t, { ...NODE, name: 'older', program: released.skip ? undefined : released.firnd })];
-    const [crashes, stops, leaves, older] = hosts;
+    const hosts = await startNodes(t, ['crashes', 'stops', 'leaves'], NODE);
+    const [crashes, stops, leaves] = hosts;
     const members = await startMembers(t, hosts);
 
     await leaves.quiet('cluster', 'leave');
     const stopped = await leaderOf(members);
-    await Promise.all([stops.stop(), older.stop(), leaves.kill9(), stopped.stop()]);
+    await Promise.all([stops.stop(), leaves.kill9(), stopped.stop()]);
     await crash(crashes, members);
     assert.deepEqual(new Set(members.flatMap(losses)), new Set(['crashes']));
 

@@ -14,13 +14,11 @@ import { noise, writeFiles } from '../lib/content.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, guard, tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { cuttingProxy, PROXIED, uploadFiles } from '../lib/uploads.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('0.7.0');
 const scope = fileScope();
 const publisher = newPublisher(scope);
 const [node] = await startCluster(scope, 1, { options: { args: [PROXIED] } });
@@ -76,17 +74,9 @@ test('a conversion notices a change of its source', { skip: lacking('qemu-img') 
   await assertRefused(path, 'converted', ['--convert', 'raw']);
 });
 
-const startWithSocket = (t, program) =>
-  Firnd.start(t, { program, args: [`--http.listen=127.0.0.1:0,unix:${join(tempDir(t), 'socket')}`] });
-
 test('a node that reads the file by its descriptor notices the change', async (t) => {
-  await assertRefused(fileWith(t, CONTENT), 'local', [], { target: await startWithSocket(t) });
-});
-
-test('if a released node reads the file, the client fails or warns', { skip: released.skip }, async (t) => {
-  const [target, path] = [await startWithSocket(t, released.firnd), fileWith(t, CONTENT)];
-  const done = await untilNoticed(path, 5000, (version) => target.cli(['images', 'add', `local:${version}`, path]));
-  assert.match(done.err, done.code === code.ok ? /warning: .* changed near the end/ : CHANGED);
+  const target = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,unix:${join(tempDir(t), 'socket')}`] });
+  await assertRefused(fileWith(t, CONTENT), 'local', [], { target });
 });
 
 test('a new name, link or mode is no change, and a pipe is not checked', async (t) => {

@@ -20,14 +20,12 @@ import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { runNginx } from '../lib/nginx.mjs';
 import { pathProxy } from '../lib/path_proxy.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { freePort } from '../lib/server.mjs';
 import { fileOf } from '../lib/stored.mjs';
 import { BUFFERED, cuttingProxy, PROXIED, untilWritten, uploadFiles } from '../lib/uploads.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('0.2.0');
 const BYTES = Number(process.env.FIRN_TUS_BYTES ?? 0);
 
 /** Resolves to the URL of the finished upload. */
@@ -238,9 +236,9 @@ test('firn sends smaller parts after the 413 of a proxy, and starts again on ano
   moving.close();
 });
 
-async function startPair(t, otherProgram) {
+async function startPair(t) {
   const nodes = await startWithSecret(t,
-    { name: 'a', args: [PROXIED] }, { name: 'b', args: [PROXIED], program: otherProgram });
+    { name: 'a', args: [PROXIED] }, { name: 'b', args: [PROXIED] });
   await nodes[0].connect(nodes[1].peer);
   for (const [node, other] of [nodes, [...nodes].reverse()]) {
     await until('both are members', () => node.isLinkedTo(other.id));
@@ -267,14 +265,4 @@ test('uploads continue through another node, and below the path of a proxy', asy
   await assertSame(target, out.trim(), path);
   assert.ok(proxy.sent < DATA + BUFFERED + 2 * MIB, `${proxy.sent}`);
   proxy.close();
-});
-
-test('firn sends a plain upload to a released node, and through one', { skip: released.skip }, async (t) => {
-  const [recent, old] = await startPair(t, released.firnd);
-  const path = writeDisk(t);
-  for (const [target, ...args] of [[old], [recent, '--node', 'a']]) {
-    const { out } = await old.succeed([...args, 'add', '-q', path], { env: { FIRN_TOKEN: old.token } });
-    await assertSame(target, out.trim(), path);
-  }
-  assert.deepEqual(uploadFiles(recent), []);
 });

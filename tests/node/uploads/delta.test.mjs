@@ -14,13 +14,11 @@ import { hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, hasFile, stateOf } from '../lib/stored.mjs';
 import { cuttingProxy, PROXIED, untilWritten, uploadFiles } from '../lib/uploads.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('0.6.0');
 /** The bytes of an upload that has found its base. */
 const LITTLE = 100_000;
 
@@ -208,9 +206,4 @@ test('a token can neither list nor copy a base that it may not read', async (t) 
     const { sent } = await run(t, node, ['add', path], { env: { FIRN_TOKEN: sender } });
     assert.ok(sent > 2 * MIB && sent < 3 * MIB, `only compression applies: ${sent}`);
   }
-});
-
-test('a released node gets a plain upload', { skip: released.skip }, async (t) => {
-  const node = await Firnd.start(t, { args: [PROXIED], program: released.firnd });
-  assertBelow(await add(t, node, 'web:1', fileWith(t, hexText(4 * MIB))), 4 * MIB + LITTLE);
 });
