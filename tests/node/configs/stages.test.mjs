@@ -293,13 +293,12 @@ describe('stages', { concurrency: 3 }, () => {
   });
 });
 
-test('--status --wait judges by the followers alone only if the node lacks rollouts', async (t) => {
-  const missing = problem(404, 'route_not_found', 'there is no such route');
+test('--status --wait retries a busy node, and fails if it cannot read the rollout', async (t) => {
   const broken = problem(500, 'internal', 'it broke');
   const busy = problem(503, 'too_busy', 'This node has not read the reports of the followers yet.');
   const unstaged = { json: { revision: 1, staged: false } };
   for (const [responses, expected] of [
-    [[missing], 0], [[broken], code.failed], [[busy, broken], code.failed], [[busy, unstaged], 0],
+    [[broken], code.failed], [[busy, broken], code.failed], [[busy, unstaged], 0],
   ]) {
     const fake = await fakeNode(t, {
       'GET /api/v1/configs/app/followers': { json: { revision: 1, items: [] } },
