@@ -960,7 +960,7 @@ paths:
           in: query
           description: >-
             Include the newest file name of the blob. The receiving node stores that name,
-            and `firn get` writes the file under it. iroh and older nodes ignore the name.
+            and `firn get` writes the file under it. iroh ignores the name.
             For a collection it implies `sequence`.
           schema: {type: boolean, default: false}
         - name: expires
@@ -1375,7 +1375,7 @@ paths:
           in: query
           description: |
             Adds `current` to each item, and shows a current item under a name that resolves to it.
-            Identical files remain one item. Versions up to 0.8.0 refuse this parameter and `name`.
+            Identical files remain one item.
 
             | Value | Items |
             |---|---|
@@ -2313,7 +2313,7 @@ paths:
                       properties:
                         node: {$ref: "#/components/schemas/NodeId"}
                         name: {type: string}
-                        reason: {type: string, enum: [offline, old_version, no_report]}
+                        reason: {type: string, enum: [offline, no_report]}
                   items:
                     type: array
                     items:
@@ -5298,7 +5298,7 @@ paths:
         second.
 
         The nodes report their flows only for about 30 seconds after a request. The request that starts
-        the reports waits up to 1.5 seconds for them. A flow between two nodes older than 0.7.0 is missing.
+        the reports waits up to 1.5 seconds for them.
       parameters:
         - {name: flows, in: query, description: "With `false`, the response omits `flows`, and the request starts no reports.", schema: {type: boolean, default: true}}
       responses:
@@ -5892,7 +5892,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Cluster"}
-              example: {state: member, name: office, founder: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, members: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: garage, since: "2026-11-20T10:11:12.345Z", added_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, connected: true, self: false, state: online, last_seen: null, role: leader}], keys: {state: ready, error: null, leader: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, voters: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6], term: 1, revision: 17}, feature_level: {current: 3, supported: 3, held_back_by: []}}
+              example: {state: member, name: office, founder: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, members: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: garage, since: "2026-11-20T10:11:12.345Z", added_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, connected: true, self: false, state: online, last_seen: null, role: leader}], keys: {state: ready, error: null, leader: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, voters: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6], term: 1, revision: 17}, feature_level: {current: 6, supported: 6, held_back_by: []}}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -6077,7 +6077,7 @@ paths:
       description: |
         The member stays a consumer until its membership ends. The reusable invitations that admit
         more than consumers are revoked, as are those that the member created or used. Demoting a
-        consumer changes nothing. A node cannot demote itself. Needs feature level 4.
+        consumer changes nothing. A node cannot demote itself.
       parameters:
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
@@ -6124,7 +6124,7 @@ paths:
       description: |
         Takes the member out of placement. Other nodes copy the images that exist only on that
         member or would fall below their number of replicas. The request does not wait for the copies, and any
-        member accepts it. A cluster with a member list needs feature level 3.
+        member accepts it.
       parameters:
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
         - {$ref: "#/components/parameters/IfMatch"}
@@ -6255,8 +6255,7 @@ paths:
       tags: [cluster]
       summary: Delete all keys that begin with a prefix
       description: |
-        Deletes the keys in one transaction. Keys below `firn/` are never deleted. The cluster
-        needs feature level 3.
+        Deletes the keys in one transaction. Keys below `firn/` are never deleted.
       parameters:
         - {name: prefix, in: query, description: The prefix of the keys., schema: {type: string, maxLength: 512}, example: jobs/}
         - {name: all, in: query, description: "Confirms an empty or missing prefix, which deletes all keys.", schema: {type: boolean, default: false}, example: false}
@@ -6286,7 +6285,7 @@ paths:
         changes, and the problem (412) has the `pointer` and the `key` of the first failed
         condition, and the key's current `revision`. A transaction has at most 128 operations,
         with at most 256 KiB of keys and values. It cannot name keys below `firn/`. A condition on
-        a value also needs the scope `docs:read`. The cluster needs feature level 3.
+        a value also needs the scope `docs:read`.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -7502,8 +7501,8 @@ components:
       in: header
       description: |
         A random value for this change. For one hour after the change, a request with the same method,
-        path and value succeeds on any member without changing anything. The header is ignored below
-        feature level 5, in a forwarded request, and for a version of an image.
+        path and value succeeds on any member without changing anything. The header is ignored without
+        a member list, in a forwarded request, and for a version of an image.
       schema: {type: string, minLength: 16, maxLength: 128}
     IfMatch:
       name: If-Match
@@ -7566,7 +7565,6 @@ components:
 
         A key that is a prefix of another key may be signed by an auxiliary author, which the node
         derives from this one, and which the entry's `author` then names. A read includes such entries.
-        If their writer runs 0.7.0, it does so only for the default author of a full member on the member list.
       schema: {$ref: "#/components/schemas/AuthorId"}
     PrefixFlag:
       name: prefix
@@ -8061,30 +8059,22 @@ components:
             The settings or files that make the node join, as a phrase such as `the setting cluster.join`.
             Unless they are removed, a node that has left tries to join again at its next start.
     FeatureLevel:
-      description: |
-        The cluster uses new stored and wire formats only when every member supports them.
-        `null`: this node is not on a member list.
+      description: "A constant, because all members use the same formats. `null`: this node is not on a member list."
       type: [object, "null"]
       required: [current, supported, held_back_by]
       properties:
-        current: {type: integer, format: int64, minimum: 1, description: The level of the cluster. It never decreases.}
-        supported: {type: integer, format: int64, minimum: 1, description: The highest level that this node supports.}
+        current: {type: integer, format: int64, minimum: 1, description: Always 6.}
+        supported: {type: integer, format: int64, minimum: 1, description: Always 6.}
         held_back_by:
           type: array
-          description: The members that keep the cluster below `supported`, or do not support `current`.
+          description: Always empty.
           items:
             type: object
             required: [id, name, reason]
             properties:
               id: {type: string}
               name: {type: [string, "null"]}
-              reason:
-                type: string
-                enum: [offline, setting, older_version, unsupported]
-                description: |
-                  `offline`: the member's version is unknown. `setting`: the member's
-                  `cluster.max_feature_level` is lower. `unsupported`: the member's version does
-                  not support `current`, so it has no keys.
+              reason: {type: string}
     ClusterKeys:
       description: The state of the consistent keys and their voters.
       type: object
@@ -8286,19 +8276,19 @@ components:
           default: false
           description: |
             Admit ephemeral members. They are removed after `cluster.expire_after` offline, and
-            they neither vote, invite, admit nor remove other nodes. Needs feature level 3.
+            they neither vote, invite, admit nor remove other nodes.
         replace:
           type: boolean
           default: false
           description: |
             Each admitted node takes the place and labels of an offline consumer with the same name.
-            Needs `consumer` and feature level 5.
+            Needs `consumer`.
         consumer:
           type: boolean
           default: false
           description: |
             Admit consumers. They download, cache and serve files, follow configurations and report
-            their own status, and change nothing else. Needs feature level 4.
+            their own status, and change nothing else.
         addresses:
           type: array
           maxItems: 3
@@ -8549,7 +8539,7 @@ components:
             properties:
               id: {type: string}
               name: {type: string}
-              reason: {type: string, enum: [no_response, too_old, refused, not_asked]}
+              reason: {type: string, enum: [no_response, refused, not_asked]}
         warning: {type: [string, "null"], description: Describes `missing` for people.}
         complete: {type: boolean, description: "No full, permanent member is missing, and no item has an `error`."}
     CredentialRevoke:
@@ -8577,7 +8567,7 @@ components:
         expires: {type: [string, "null"], format: date-time}
         used: {type: [string, "null"], format: date-time, description: When it was last used.}
         cluster: {type: boolean, description: The token belongs to the cluster.}
-        anonymous: {type: [boolean, "null"], description: It was created without a login; null if an older version has created it.}
+        anonymous: {type: [boolean, "null"], description: It was created without a login; null if that was not recorded.}
     NewToken:
       type: object
       required: [name, scopes, token]
@@ -8863,7 +8853,7 @@ components:
       description: "`iroh`: a stock iroh endpoint, which does not speak `/firn/node/1`."
     PeerErrorCode:
       type: string
-      description: "Why a connection failed or ended, such as `timeout`, `unreachable`, `refused`, `closed`, `auth` (another node responded), `banned` (by the peer) or `unwanted` (the peer has enough links). Absent without an error, and before version 0.6.0."
+      description: "Why a connection failed or ended, such as `timeout`, `unreachable`, `refused`, `closed`, `auth` (another node responded), `banned` (by the peer) or `unwanted` (the peer has enough links). Absent without an error."
     PeerSource: {type: string, enum: [manual, ticket, static, mdns, lan, dns, dht, exchange, inbound]}
     PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https, iroh], description: "`relay`: through other nodes. `https`: through an HTTPS tunnel to the peer, because UDP is blocked. `iroh`: through an iroh relay."}
     PeerPath:
@@ -9187,7 +9177,7 @@ components:
               name: {type: string}
               code: {$ref: "#/components/schemas/ProblemCode"}
               detail: {type: string}
-        subjects: {type: array, items: {$ref: "#/components/schemas/LogSubject"}, description: All subjects that the node has. An older node omits this field and does not accept the parameter `text`.}
+        subjects: {type: array, items: {$ref: "#/components/schemas/LogSubject"}, description: All subjects that the node has.}
     Shipped:
       type: object
       description: The origin of shipped lines.
@@ -9330,7 +9320,7 @@ components:
       type: object
       description: |
         The node's judgement of its health, which covers the findings of all pages. It does not affect
-        `/readyz` or the metrics. A node before 0.8.0 sends none.
+        `/readyz` or the metrics.
       required: [state, reason, problems, notices]
       properties:
         state: {type: string, enum: [healthy, needs_attention, unknown], description: "`needs_attention` if there is a problem. `unknown` if there is none, but the node could not check everything."}
@@ -9637,7 +9627,7 @@ components:
               state: {$ref: "#/components/schemas/MemberState"}
               reported_at: {type: [string, "null"], format: date-time, description: When the member published the figures.}
               cache:
-                description: Null if the member is offline, or runs 0.3.0 or older.
+                description: Null if the member is offline, or has not reported its figures.
                 oneOf: [{$ref: "#/components/schemas/CacheFigures"}, {type: "null"}]
     StoragePart:
       type: object
@@ -9846,8 +9836,8 @@ components:
       properties:
         state:
           type: string
-          enum: [current, incomplete, owner_offline, unordered, removed]
-          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `removed`: only copies are left, or the version in `newer` is lost."
+          enum: [current, incomplete, owner_offline, removed]
+          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `removed`: only copies are left, or the version in `newer` is lost."
         owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
         added: {description: "Without an owner, the time of a download, or the time at which a drained member added the version.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         age_s: {type: [integer, "null"], format: int64, minimum: 0, description: The seconds since `added`.}
@@ -9861,7 +9851,7 @@ components:
             hash: {$ref: "#/components/schemas/Hash"}
         newer:
           type: object
-          description: A newer version that this node has found before, and that its owner no longer offers but has not reported as removed, as after a restore. An owner of 0.4.0 reports no removals, so it does not cause the state `removed`.
+          description: A newer version that this node has found before, and that its owner no longer offers but has not reported as removed, as after a restore.
           required: [owner, hash]
           properties:
             owner: {$ref: "#/components/schemas/NameOwner"}
@@ -10145,7 +10135,7 @@ components:
                     items: {$ref: "#/components/schemas/NodeId"}
                     description: >-
                       The nodes that deliver most of the download, the fastest first. Empty if the
-                      download is not running, or the node is offline or older than 0.4.0.
+                      download is not running, or the node is offline.
     Overlay:
       type: object
       description: A registered overlay. `name`, `version`, `hash` and `size` describe its base.
@@ -10246,7 +10236,7 @@ components:
         inventory:
           type: string
           enum: [complete, pending, consumer, offline, unsupported]
-          description: "Unless it is `complete`, the report covers only images and configurations. `pending`: the member has not responded yet. `consumer`: the files of a consumer are not part of the cluster. `unsupported`: it runs a release before 0.5.0, or this node is a consumer."
+          description: "Unless it is `complete`, the report covers only images and configurations. `pending`: the member has not responded yet. `consumer`: the files of a consumer are not part of the cluster. `unsupported`: it does not run `firnd`, or this node is a consumer."
         loss_count: {type: integer, format: int64, description: "Items that are unavailable without the member, including those that `losses` omits."}
         loss_bytes: {type: integer, format: int64, description: "Their total size, without holes."}
         copied_bytes: {type: integer, format: int64, description: Bytes that the running transfers of the drain have so far.}
@@ -10383,7 +10373,7 @@ components:
             note: {type: string, description: "The `note` of the import."}
         format: {$ref: "#/components/schemas/ImageFormat", readOnly: true}
         virtual_size: {type: integer, format: int64, description: Bytes of the disk that a guest sees., readOnly: true}
-        allocated_size: {type: integer, format: int64, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version.", readOnly: true}
+        allocated_size: {type: integer, format: int64, description: "Bytes that a copy occupies, without holes. Absent if it was not recorded when the version was added.", readOnly: true}
         os: {type: string}
         arch: {type: string}
         description: {type: string}
@@ -10557,7 +10547,7 @@ components:
         hash: {type: [string, "null"], readOnly: true, description: Of the content.}
         size: {$ref: "#/components/schemas/Bytes", readOnly: true}
         release: {$ref: "#/components/schemas/Release", readOnly: true}
-        bytes_fetched: {type: integer, format: int64, minimum: 0, readOnly: true, description: "Of an image: the content that the targets have downloaded so far, without zeros and after compression. A target that has restarted since, or is older than 0.7.0, does not count. The list omits this field and the next."}
+        bytes_fetched: {type: integer, format: int64, minimum: 0, readOnly: true, description: "Of an image: the content that the targets have downloaded so far, without zeros and after compression. A target that has restarted since does not count. The list omits this field and the next."}
         bytes_from_consumers: {type: integer, format: int64, minimum: 0, readOnly: true, description: "The part of `bytes_fetched` that consumers have sent."}
         tolerated: {type: integer, format: int64, minimum: 0, readOnly: true, description: The number of hosts that may be missing.}
         cut_off: {type: boolean, readOnly: true, description: "Present on a consumer that reaches no full member. `state`, `counts` and the other hosts in `targets` are then incomplete or out of date."}
@@ -10569,7 +10559,7 @@ components:
             type: object
             required: [code, text]
             properties:
-              code: {type: string, enum: [no_health_check, too_old_for_stages, older_nodes, unknown_labels]}
+              code: {type: string, enum: [no_health_check, unknown_labels]}
               text: {type: string}
         channel: {$ref: "#/components/schemas/ImageWord", readOnly: true}
         where: {type: object, additionalProperties: {type: string}}
@@ -10703,7 +10693,7 @@ components:
     FollowerHealth:
       type: [string, "null"]
       enum: [none, unknown, up, down, null]
-      description: "The result of a follower's latest health check. `none`: it has no check. `null`: it predates 0.6.0."
+      description: "The result of a follower's latest health check. `none`: it has no check. `null`: it has not reported a result."
     Release:
       type: [object, "null"]
       description: The record of one delivery of a hash. `id` and `hash` together identify it.
@@ -10714,7 +10704,7 @@ components:
         state:
           type: string
           enum: [none, running, paused, halted, waiting, completed]
-          description: "As the leader has recorded it. `waiting`: complete, except for offline hosts. `none`: below feature level 5, only stages have a state."
+          description: "As the leader has recorded it. `waiting`: complete, except for offline hosts. `none`: no state is recorded."
         stages: {type: [string, "null"], description: Their sizes.}
         settle_s: {type: integer, format: int64, minimum: 0}
         tolerate: {type: string, description: A number or percentage of hosts.}
@@ -11137,7 +11127,7 @@ components:
       properties:
         counts:
           type: object
-          description: The number of downloads in each state that is not final. Absent in 0.7.0 and older.
+          description: The number of downloads in each state that is not final.
           required: [queued, running, paused]
           properties:
             queued: {type: integer, format: int64, minimum: 0}
@@ -11218,7 +11208,8 @@ components:
         keys:
           type: array
           maxItems: 20
-          description: Affected keys, for `doc_removes_keys`, which only nodes up to 0.6.0 return.
+          deprecated: true
+          description: No problem has this field.
           items: {$ref: "#/components/schemas/DocKeyName"}
         key: {type: string, description: The key of the failed condition of a transaction.}
         revision: {type: integer, format: int64, description: "The current revision of `key`, or 0 if it does not exist."}
@@ -11260,7 +11251,6 @@ components:
         - cluster_refused
         - cluster_ephemeral
         - cluster_consumer
-        - cluster_level
         - cluster_access
         - cluster_not_drained
         - login_ends_here
@@ -11334,7 +11324,6 @@ components:
         - node_ambiguous
         - doc_name_taken
         - doc_shared
-        - doc_removes_keys
         - doc_clock
         - too_many_docs
         - upload_not_found

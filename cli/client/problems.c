@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "cli/client/api.h"
-#include "cli/client/legacy.h"
 #include "cli/client/logins.h"
 #include "cli/util/table.h"
 
@@ -153,8 +152,6 @@ static const struct advice {
     {"cluster_not_drained", SHOW,
      "`firn cluster drain NAME --status` shows what depends on the node. "
      "Without --drain, the node is removed in any case."},
-    {"cluster_level", SHOW,
-     "`firn status` names the members that hold the level back."},
     {"ticket_not_found", SHOW, "`firn shares` lists the shares."},
     {"login_ends_here", HIDE,
      "As root or the node's account, set FIRN_DATA_DIR to the node's data "
@@ -182,7 +179,7 @@ static const struct advice {
      "Use the node's id instead; `firn nodes` lists the ids."},
     {"node_refused", SHOW,
      "Both nodes must be in the same cluster. On the other node, check the "
-     "setting access.calls, `firn access` and `firn version`."},
+     "setting access.calls and `firn access`."},
     {"node_unreachable", HIDE,
      "Check that the node is running; `firn nodes` shows which members are "
      "online."},
@@ -223,8 +220,6 @@ static const struct advice {
     {"doc_name_taken", HIDE, "Choose another name."},
     {"doc_shared", HIDE,
      "`firn docs rm DOC KEY` deletes keys from the document."},
-    {"doc_removes_keys", HIDE,
-     "Choose another key, or delete the longer keys with --prefix."},
     {"doc_clock", SHOW,
      "Compare `date -u` on both machines and correct the wrong clock. `firn "
      "doctor` checks the clocks."},
@@ -393,9 +388,9 @@ static void write_advice(const struct http_reply *r, const struct advice *a,
 
     if (r->status == 429 && r->retry_after_s > 0)
         err_append(em, "\nTry again in %u s.", r->retry_after_s);
-    else if (lacks_scope && !legacy_flag(doc, "has_rules"))
+    else if (lacks_scope && !api_flag(doc, "has_rules"))
         err_append(em, "\nThe role %s has this scope. %s",
-                   role_with_scope(legacy_scope(doc)), a->text);
+                   role_with_scope(api_str(doc, "scope")), a->text);
     else if (strstr(em->text, "`firn ") == NULL) /* else the node has advised */
         err_append(em, "\n%s", a->text);
     if (r->used_stored_login &&
@@ -416,7 +411,7 @@ static bool is_node_too_old(const json_t *doc)
 {
     return !has_user_fields &&
            strcmp(api_str(doc, "code"), "invalid_request") == 0 &&
-           legacy_flag(doc, "unknown");
+           api_flag(doc, "unknown");
 }
 
 static void write_request(const char *id, struct errmsg *em)
@@ -444,7 +439,7 @@ static void write_message(const struct http_reply *r, const json_t *doc,
 
     /* The node has the same code for its own address and for that of its clone. */
     if (strcmp(api_str(doc, "code"), "peer_is_self") == 0 &&
-        legacy_flag(doc, "clone")) {
+        api_flag(doc, "clone")) {
         term_clean(api_str(doc, "detail"), detail, sizeof detail);
         write_statement("The key of this node is not unique", detail, em);
         return;

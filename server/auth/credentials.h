@@ -78,8 +78,7 @@ bool credentials_revoke(struct credentials *s, enum credential_kind kind,
 /* Revoke the token with this hash, if it exists, but no other token of its name. */
 void credentials_revoke_token(struct credentials *s, const struct hash *hash);
 
-/* Postpone the expiry of the token with this hash, if it expires earlier. A renewal, like a token with
- * `created_by`, requires FEATURE_LEVEL_DIGESTS. */
+/* Postpone the expiry of the token with this hash, if it expires earlier. */
 void credentials_renew_token(struct credentials *s, const struct hash *hash,
                              uint64_t expires_ms);
 

@@ -6,7 +6,7 @@
  * consistent keys. Each rule also allows reading its names.
  *
  * Rules only add rights, and their scopes are never among the scopes of their holder. Code that
- * knows no rules, including an older version of Firn, therefore refuses what only a rule allows.
+ * knows no rules therefore refuses what only a rule allows.
  *
  * Thread: any; no state. */
 #pragma once

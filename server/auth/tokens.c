@@ -31,7 +31,7 @@
  * "login" among its scopes, and other words there name the creator. A token of the cluster has the
  * scopes "none,cluster": its line only keeps the time of its last use.
  *
- * The name rules are in the file "token-rules", which an older version neither reads nor rewrites:
+ * The name rules are in the file "token-rules":
  *
  *     firn-token-rules 1
  *     HASH RULES

@@ -81,7 +81,7 @@ struct access_token {
     uint64_t used_ms;    /* 0: never used; saved lazily */
     bool is_login;       /* created by `firn login`; named USER@MACHINE */
     bool is_cluster;     /* from access_set_cluster() */
-    /* Versions up to 0.5.0 did not record the creator. */
+    /* A stored token may lack its creator. */
     enum { TOKEN_BY_UNKNOWN, TOKEN_BY_LOGIN, TOKEN_BY_ANONYMOUS } creator;
     char created_by[ACCESS_CREATOR_SIZE];
     bool is_provisional; /* see access_set_waiting() */

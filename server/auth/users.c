@@ -24,9 +24,7 @@
  *     NAME ROLE CHANGED HASH [RULES]
  *     NAME viewer CHANGED limited HASH [RULES]
  *
- * CHANGED is a time in milliseconds. Version 0.3.0 ignores what follows the fourth field. The second
- * form is for the role "limited", which that version lacks: it finds a user whose password hash is
- * invalid, so it still requires a login, but refuses that user. */
+ * CHANGED is a time in milliseconds. The second form is only read, and means the role "limited". */
 #define FILE_MAX (128u << 10)
 
 #define CHECKS_MAX 4
@@ -102,7 +100,7 @@ static enum err parse_user(char *line, void *arg)
         snprintf(p->user.role, sizeof p->user.role, USERS_LIMITED);
         line += at;
         at = 0;
-        /* If version 0.3.0 has rewritten the file, the user has no valid hash. */
+        /* A stored line may end here. That user has no valid hash. */
         (void)sscanf(line, "%127s %n", p->hash, &at);
     }
     if (rules_parse(line + at, &p->user.rules) != ERR_OK)
@@ -124,13 +122,11 @@ static enum err save_users(struct users *u)
     e = statefile_header(&users_file, &text);
     for (size_t i = 0; i < u->len && e == ERR_OK; i++) {
         const struct user_record *p = &u->at[i];
-        bool is_limited = strcmp(p->user.role, USERS_LIMITED) == 0;
 
         if (p->user.is_cluster)
             continue;
-        e = buf_printf(&text, "%s %s %" PRIu64 " %s%s%s%s\n", p->user.name,
-                       is_limited ? "viewer" : p->user.role, p->user.changed_ms,
-                       is_limited ? USERS_LIMITED " " : "", p->hash,
+        e = buf_printf(&text, "%s %s %" PRIu64 " %s%s%s\n", p->user.name,
+                       p->user.role, p->user.changed_ms, p->hash,
                        rules_any(&p->user.rules) ? " " : "",
                        p->user.rules.text);
     }

@@ -536,12 +536,10 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         open_stream(&f->stream_wait);
     } else if (e == ERR_REFUSED && f->kind == KIND_SERVICE) {
         end_call(f, FORWARD_UNREACHABLE,
-                 "the node runs an older version without services, or refuses "
-                 "connections from this node");
+                 "the node refuses connections from this node");
     } else if (e == ERR_REFUSED) {
         end_call(f, FORWARD_REFUSED,
-                 "the node refuses requests from this node, or runs an older "
-                 "version");
+                 "the node refuses requests from this node");
     } else if ((e == ERR_TIMEOUT || e == ERR_CANCELLED) &&
                f->kind == KIND_SERVICE) {
         end_late_call(f, FORWARD_UNREACHABLE, "the node does not respond");

@@ -477,6 +477,9 @@ static void reply_options(struct call *c)
     }
 }
 
+/* A member of 0.9.0 adds this parameter to a conditional write that it forwards. */
+#define CONDITION_MARK "condition_needs_newer_version"
+
 static bool check_query(struct call *c)
 {
     char pointer[80];

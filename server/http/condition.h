@@ -75,10 +75,6 @@ void reply_condition_failed(struct call *c, const char *etag);
  * after replying. */
 bool call_check(struct call *c, const char *etag);
 
-/* A query parameter that a node adds to a conditional write that it forwards. This version
- * ignores it. A version that might ignore the condition refuses the unknown parameter. */
-#define CONDITION_MARK "condition_needs_newer_version"
-
 /* ---- for call.c -----------------------------------------------------------*/
 
 /* Set c->condition. Returns false after replying with a refusal. */

@@ -190,10 +190,6 @@
       "A consumer cannot serve this request",                                  \
       "Send the request to a member that is not a consumer. GET "              \
       "/api/v1/nodes shows which members are consumers.")                      \
-    X(CLUSTER_LEVEL, "cluster_level", 409, false,                              \
-      "The feature level of the cluster is too low",                           \
-      "`feature_level` of GET /api/v1/cluster names the members that hold "    \
-      "the level back.")                                                       \
     X(CLUSTER_ACCESS, "cluster_access", 409, false,                            \
       "The cluster's users, tokens and remote access were not changed",        \
       "See `detail` for the reason.")                                          \
@@ -271,8 +267,7 @@
       "Several nodes have this name", "Use one of the ids in `nodes`.")        \
     X(NODE_REFUSED, "node_refused", 502, false,                                \
       "The other node refused the request",                                    \
-      "Both nodes must be members of the same cluster and run a version that " \
-      "forwards requests.")                                                    \
+      "Both nodes must be members of the same cluster, and run firnd.")        \
     X(NODE_UNREACHABLE, "node_unreachable", 504, true,                         \
       "The other node is not responding",                                      \
       "Check that the node is running. GET /api/v1/peers shows the state of "  \
@@ -327,10 +322,6 @@
     X(DOC_SHARED, "doc_shared", 409, false,                                    \
       "The document belongs to the cluster and cannot be removed",             \
       "Delete its keys instead.")                                              \
-    X(DOC_REMOVES_KEYS, "doc_removes_keys", 409, false,                        \
-      "The change would remove longer keys that begin with this key",          \
-      "Choose another key, or repeat the request with ?prefix=true to "        \
-      "remove the keys listed in `keys`.")                                     \
     X(DOC_CLOCK, "doc_clock", 409, true,                                       \
       "The clock of this node or of another node is wrong",                    \
       "Compare `date -u` on both machines, correct the wrong clock, and try "  \

@@ -91,22 +91,6 @@ static bool is_latest_removed(const struct name_search *s)
            s->removal.added_ms + tolerance_ms >= s->latest.version.added_ms;
 }
 
-/* Has the owner of the latest version responded like a node of 0.4.0, which reports no removals? */
-static bool is_owner_old(const struct name_search *s)
-{
-    const struct node_id *owner = &s->latest.version.owner;
-    const struct peer *p;
-
-    if (s->has_removal || !s->result.has_asked || is_offline(s, owner))
-        return false;
-    for (size_t i = 0; i < s->len; i++)
-        if (node_id_equal(&s->offers[i].node, owner))
-            return true;
-    /* A member without a link is asked directly only if it has a match. */
-    p = peers_get(s->node->peers, owner);
-    return p != NULL && p->state == PEER_CONNECTED;
-}
-
 /* Is `o` older than a version that has disappeared without a removal? Content that is added again
  * has a new time, so it is not. The time of a copy without an owner proves nothing. */
 static bool is_reverted(const struct name_search *s, const struct name_offer *o)
@@ -132,11 +116,7 @@ static enum name_state find_state(const struct name_search *s,
 {
     if (o->version.origin == NAME_SEEN && o->is_owner_offline)
         return NAME_STATE_OWNER_OFFLINE;
-    for (size_t i = 0; !s->has_owner && i < s->len; i++)
-        if (s->offers[i].version.origin == NAME_UNKNOWN &&
-            newest_is_rival(s->offers, s->len, i, o))
-            return NAME_STATE_UNORDERED;
-    if (is_reverted(s, o) && !is_owner_old(s))
+    if (is_reverted(s, o))
         return NAME_STATE_REMOVED;
     if (!s->has_owner && s->result.missing_len > 0)
         return NAME_STATE_INCOMPLETE;
@@ -251,7 +231,6 @@ static void drop_other_content(struct name_search *s)
     s->len = len;
 }
 
-/* A node that reports no versions counts as the owner of all its matches. */
 static bool is_from_owner(const struct name_offer *o,
                           const struct node_id *owner)
 {
@@ -298,7 +277,6 @@ static void end_search(struct name_search *s)
     e = s->err == ERR_OK
             ? newest_choose(s->offers, select_candidates(s), &chosen)
             : s->err;
-    s->result.is_ambiguous = e == ERR_CONFLICT;
     if (e == ERR_OK) {
         bool is_inherited = version_is_inherited(&chosen->version);
 
@@ -366,7 +344,7 @@ static void on_found(const struct peers_match *at, size_t len, void *arg)
     end_search(s);
 }
 
-/* Version 0.4.0 saved only the seen version, and so does a search with other parameters. */
+/* A search with other parameters may have saved only the seen version. */
 static void note_seen(struct name_search *s, const struct store_match *m)
 {
     if (m->version.origin != NAME_SEEN || version_is_inherited(&m->version) ||

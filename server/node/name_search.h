@@ -23,7 +23,6 @@ struct node;
     X(CURRENT, "current")             /* no member has a newer version */      \
     X(INCOMPLETE, "incomplete")       /* some members have not responded */    \
     X(OWNER_OFFLINE, "owner_offline") /* the owner is among them */            \
-    X(UNORDERED, "unordered")         /* a rival reports no versions */        \
     X(REMOVED, "removed") /* only copies are left, or a newer version is lost */
 enum name_state {
 #define NAME_STATE_ENUM(name, text) NAME_STATE_##name,
@@ -45,8 +44,7 @@ struct newest_name {
     bool replaces_own;
     struct hash own_hash;
     /* An earlier search has found a newer version, which its owner no longer offers. The owner has not
-     * reported its removal, so it may have been restored from a backup. The state is then REMOVED,
-     * unless the owner is too old to report removals. */
+     * reported its removal, so it may have been restored from a backup. The state is then REMOVED. */
     bool has_newer;
     struct node_id newer_owner;
     struct hash newer_hash;
@@ -55,9 +53,8 @@ struct newest_name {
 /* Borrowed for the callback. */
 struct name_result {
     bool has_asked;                   /* the members were queried */
-    const struct newest_name *newest; /* NULL: no match, or `is_ambiguous` */
-    bool is_ambiguous; /* the matches of older nodes cannot be ordered */
-    const struct peers_match *found; /* all matches of other nodes */
+    const struct newest_name *newest; /* NULL: no match */
+    const struct peers_match *found;  /* all matches of other nodes */
     size_t found_len;
     const struct lookup_missing *missing;
     size_t missing_len;

@@ -9,9 +9,8 @@
 static void merge_responses(const json_t *input, size_t tail)
 {
     const char *cursor = json_string_value(json_array_get(input, 0));
-    struct log_source sources[] = {
-        {.id.b = {1}, .name = "new"},
-        {.id.b = {2}, .name = "old", .lacks_before = true}};
+    struct log_source sources[] = {{.id.b = {1}, .name = "a"},
+                                   {.id.b = {2}, .name = "b"}};
     struct log_merge m = {.limit = 3,
                           .is_at_end = cursor == NULL,
                           .tail = cursor == NULL ? tail : 0,

@@ -9,16 +9,13 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "server/api/auth/login.h"
 #include "server/daemon.h"
-#include "server/findings/findings.h"
 #include "server/fleet/access/cluster_access.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
-#include "server/node/level.h"
 
 #define URLS_MAX 8
 
@@ -38,30 +35,6 @@ static bool refuse_job(struct logins_job *j, enum problem p, const char *text)
     j->problem = p;
     err_set(&j->job.em, "%s", text);
     return false;
-}
-
-static bool refuse_level(struct logins_job *j)
-{
-    const struct node *n = j->job.node;
-    const struct cluster_member *m;
-    struct name_list old = {0}, other = {0};
-    struct errmsg text;
-
-    for (size_t it = 0;
-         (m = members_next(n->cluster.now->members, &it)) != NULL;)
-        if (node_level_is_below(n, &m->id, FEATURE_LEVEL_RELEASES))
-            name_list_add(&old, hosts_name(j->job.daemon->hosts, &m->id));
-        else if (node_level_obstacle(n, &m->id) != LEVEL_NO_OBSTACLE)
-            name_list_add(&other, hosts_name(j->job.daemon->hosts, &m->id));
-    err_set(&text, "Logins for the cluster need feature level %d.",
-            FEATURE_LEVEL_RELEASES);
-    if (old.len > 0)
-        err_append(&text, " Too old: %s.", name_list_end(&old));
-    if (other.len > 0)
-        err_append(&text,
-                   " Offline, or limited by cluster.max_feature_level: %s.",
-                   name_list_end(&other));
-    return refuse_job(j, PROBLEM_CLUSTER_LEVEL, text.text);
 }
 
 static bool check_standing(struct logins_job *j)
@@ -85,7 +58,7 @@ static bool check_standing(struct logins_job *j)
         return refuse_job(j, PROBLEM_CLUSTER_ACCESS,
                           "This node has http.cluster_logins=false. Use "
                           "another member.");
-    return node_level_is_reached(n, FEATURE_LEVEL_RELEASES) || refuse_level(j);
+    return true;
 }
 
 static bool has_users(const struct credentials *s)
@@ -206,10 +179,6 @@ static enum err change_set(struct logins_job *j, bool has_majority)
     struct credential *value = &j->change.value;
     enum err e = ERR_OK;
 
-    if (value->kind == CREDENTIAL_TOKEN &&
-        !node_level_is_reached(j->job.node, FEATURE_LEVEL_DIGESTS))
-        value->token.token.created_by[0] =
-            '\0'; /* older members would refuse the set */
     if (!j->change.is_by_password &&
         !caller_is_valid(j->job.daemon->api, &j->listen, &j->job.caller)) {
         refuse_job(j, PROBLEM_CLUSTER_ACCESS, "Your login was revoked.");

@@ -23,7 +23,6 @@
 /* The reason why a result lacks the tokens of a node. */
 enum absence {
     ABSENT_SILENT,
-    ABSENT_OLD,
     ABSENT_REFUSED,
     ABSENT_UNASKED,
     ABSENT_NO_MAJORITY,
@@ -34,9 +33,8 @@ static const struct {
     const char *code, *text;
 } absences[ABSENCES] = {
     [ABSENT_SILENT] = {"no_response", "no response"},
-    [ABSENT_OLD] = {"too_old", "older than version 0.7.0"},
-    [ABSENT_REFUSED] = {"refused",
-                        "http.cluster_logins=false, or an older version"},
+    [ABSENT_REFUSED] =
+        {"refused", "http.cluster_logins=false, or the node is not a firnd"},
     [ABSENT_UNASKED] = {"not_asked",
                         "this needs sudo or a login, on a full member that "
                         "accepts the cluster's logins"},
@@ -62,6 +60,8 @@ struct inventory_job {
 static json_t *describe_obstacle(enum inventory_obstacle o, const char *node)
 {
     switch (o) {
+    case INVENTORY_OK:
+        return json_null();
     case INVENTORY_ONLY_ON_NODE:
         return json_sprintf(
             "Only %s can make this change. Repeat it on that node.", node);
@@ -71,14 +71,9 @@ static json_t *describe_obstacle(enum inventory_obstacle o, const char *node)
     case INVENTORY_NO_MAJORITY:
         return json_string("At least half of the full, permanent members do "
                            "not respond. Repeat the renewal when they do.");
-    case INVENTORY_LOW_LEVEL:
-        return json_string(
-            "The renewal needs feature level 6. Upgrade all members first.");
-    case INVENTORY_NOT_SAVED:
+    default:
         return json_sprintf(
             "The change could not be saved. Check the disk of %s.", node);
-    default:
-        return json_null();
     }
 }
 
@@ -153,9 +148,8 @@ static void note_absence(struct inventory_job *j,
 
 static enum absence absence_of(enum err e)
 {
-    return e == ERR_UNSUPPORTED ? ABSENT_OLD
-           : e == ERR_REFUSED   ? ABSENT_REFUSED
-                                : ABSENT_SILENT;
+    return e == ERR_REFUSED || e == ERR_UNSUPPORTED ? ABSENT_REFUSED
+                                                    : ABSENT_SILENT;
 }
 
 static void sync_for_change(struct inventory_job *j, cluster_access_fn *next)

@@ -14,7 +14,7 @@
 #include "server/http/reply.h"
 #include "store/remove.h"
 
-/* Bytes of a hold's name in a refusal. Released clients truncate a long message. */
+/* Bytes of a hold's name in a refusal. The client truncates a long message. */
 #define SHOWN_NAME_SIZE 80
 
 /* A refusal names the hold with the highest rank. */

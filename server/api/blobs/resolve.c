@@ -190,8 +190,7 @@ static void on_searched(enum err e, const struct name_result *result, void *arg)
     } else if (!r->has_owner) {
         e = keep_found(r, result->found, result->found_len);
     }
-    if (e != ERR_OK || result->is_ambiguous ||
-        (r->has_owner && result->newest == NULL))
+    if (e != ERR_OK || (r->has_owner && result->newest == NULL))
         job_finish(&r->job, e);
     else if (result->newest != NULL)
         store_resolve_version(r->job.node->store, r->what,

@@ -166,7 +166,7 @@ static void on_searched(enum err e, const struct name_result *r, void *arg)
     struct tag_content_job *get = arg;
 
     if (e == ERR_OK && r->newest == NULL) {
-        e = r->is_ambiguous ? ERR_CONFLICT : ERR_NOT_FOUND;
+        e = ERR_NOT_FOUND;
         get->lacks_cluster = job_is_open(&get->redirect.job) &&
                              !node_has_cluster(get->redirect.job.node);
         if (r->missing_len > 0 && job_is_open(&get->redirect.job))
@@ -309,13 +309,6 @@ static void reply_content(struct call *c)
 {
     const struct tag_content_job *get = c->job;
 
-    if (get->redirect.job.err == ERR_CONFLICT) {
-        reply_problem(c, PROBLEM_FETCH_FAILED,
-                      "Nodes of an older version have different content named "
-                      "%s. Download it by its hash.",
-                      get->name);
-        return;
-    }
     if (get->redirect.job.err == ERR_NOT_FOUND &&
         (get->lacks_cluster || !get->asks_peers)) {
         reply_problem_with(c, PROBLEM_TAG_NOT_FOUND,

@@ -692,9 +692,6 @@ static void reply_cluster_err(struct call *c)
                                               : PROBLEM_CLUSTER_REFUSED,
                       "%s", text);
         break;
-    case ERR_UNSUPPORTED:
-        reply_problem(c, PROBLEM_CLUSTER_LEVEL, "%s", text);
-        break;
     case ERR_PARSE:
         reply_invalid(c, "/code", "%s", text);
         break;
@@ -943,7 +940,7 @@ static const char *explain_undrained(const struct loss_report *r)
         return "this node has no leader or has not caught up, so it cannot "
                "confirm that nothing is lost";
     if (r->inventory == INVENTORY_UNSUPPORTED)
-        return "it runs an older release, which cannot list its files";
+        return "it does not list its files";
     return r->inventory == INVENTORY_OFFLINE
                ? "it is offline, so its files cannot be checked"
                : "it has not listed its files yet";

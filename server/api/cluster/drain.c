@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "base/feature_level.h"
 #include "images/copies.h"
 #include "server/api/auth/login.h"
 #include "server/api/files/holds.h"
@@ -24,7 +23,6 @@ struct drain_job {
     char name[NODE_NAME_MAX +
               1]; /* for the audit log, which outlasts the member */
     bool is_refused;
-    enum problem refusal;
     struct loss_report *report;
 };
 
@@ -188,20 +186,12 @@ static bool is_known(const struct drain_job *d, const struct node_id *id)
             roster_find(&s->roster, id) != ROSTER_NONE);
 }
 
-static bool find_refusal(const struct drain_job *d, enum problem *out)
+static bool is_in_own_cluster(const struct drain_job *d)
 {
     const struct node *n = d->job.node;
 
-    if (!node_has_cluster(n) || !is_known(d, &d->node) ||
-        !node_is_member(n, &n->key.id))
-        *out = PROBLEM_CLUSTER_NOT_FOUND;
-    /* A node of an older version would ignore the drain, and release the new replicas. */
-    else if (d->is_start && n->cluster.now != NULL &&
-             members_level(n->cluster.now->members) < FEATURE_LEVEL_FLEET)
-        *out = PROBLEM_CLUSTER_LEVEL;
-    else
-        return false;
-    return true;
+    return node_has_cluster(n) && is_known(d, &d->node) &&
+           node_is_member(n, &n->key.id);
 }
 
 /* The ETag omits the progress. */
@@ -226,7 +216,7 @@ static void on_synced(enum err e, void *arg)
 
     if (job_finish_early(&d->job, e))
         return;
-    d->is_refused = find_refusal(d, &d->refusal);
+    d->is_refused = !is_in_own_cluster(d);
     if (d->is_refused)
         job_finish(&d->job, ERR_REFUSED);
     else if (d->is_change)
@@ -262,10 +252,8 @@ static void reply_drain(struct call *c)
 
     call_name_object(c, d->name);
     if (d->job.err == ERR_REFUSED && d->is_refused) {
-        reply_problem(c, d->refusal, "%s",
-                      d->refusal == PROBLEM_CLUSTER_LEVEL
-                          ? "Draining a node requires feature level 3."
-                          : "The node is not a member of this node's cluster.");
+        reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND,
+                      "The node is not a member of this node's cluster.");
     } else if (d->job.err != ERR_OK) {
         reply_err(c, d->job.err, SUBJECT_NODE, &d->job.em);
     } else if (d->is_change && !d->is_start) {

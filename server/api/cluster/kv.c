@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "base/feature_level.h"
 #include "base/loop.h"
 #include "base/text.h"
 #include "raft/kv_txn.h"
@@ -23,7 +22,6 @@
 #include "server/fleet/kv/kv.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/node/level.h"
 
 #define TTL_MAX_S ((double)KV_TTL_MAX_MS / 1000)
 #define IDEMPOTENCY_KEY_MIN 16
@@ -65,38 +63,6 @@ static bool is_shown(const struct caller *who, struct slice key)
            caller_may_key(who, SCOPE_DOCS_READ, key, false);
 }
 
-#define NAMED_MEMBERS_MAX 4
-
-void kv_describe_level(const struct daemon *d, const char *subject,
-                       struct errmsg *em)
-{
-    static const char *const reasons[] = {
-        [LEVEL_OFFLINE] = "is offline",
-        [LEVEL_SETTING] = "sets cluster.max_feature_level",
-        [LEVEL_OLDER_VERSION] = "needs an upgrade",
-        [LEVEL_UNSUPPORTED] = "needs an upgrade"};
-    const struct node *n = d->node;
-    const struct cluster_member *m;
-    size_t it = 0, count = 0;
-
-    err_append(em, "%s feature level %d", subject, FEATURE_LEVEL_FLEET);
-    while ((m = node_next_member(n, &it)) != NULL) {
-        enum level_obstacle why = node_level_obstacle(n, &m->id);
-        const char *name = hosts_name(d->hosts, &m->id);
-        char id[NODE_ID_SHORT_SIZE];
-
-        node_id_short(&m->id, id);
-        if (why != LEVEL_NO_OBSTACLE && count++ < NAMED_MEMBERS_MAX)
-            err_append(em, "%s %s %s", count == 1 ? ", but" : ",",
-                       *name != '\0' ? name : id, reasons[why]);
-    }
-    if (count > NAMED_MEMBERS_MAX)
-        err_append(em, ", and further members (%zu) hold the level back",
-                   count - NAMED_MEMBERS_MAX);
-    else if (count == 0)
-        err_append(em, ", which the cluster will reach in a few seconds");
-}
-
 /* The result of a command does not say which limit it met, so consult this node's copy of the
  * keys. If that copy lags or is missing, name both limits. */
 static void describe_full(struct http_job *job, bool is_own)
@@ -109,9 +75,6 @@ static void describe_full(struct http_job *job, bool is_own)
     q = is_own ? info.own : info.user;
     lacks_keys = q.keys + KV_TXN_OPS_MAX > q.max_keys;
     lacks_bytes = q.bytes + KV_TXN_BYTES_MAX > q.max_bytes;
-    if (!info.has_reserve)
-        q = (struct kv_quota){.max_keys = KV_MAX_KEYS,
-                              .max_bytes = KV_MAX_BYTES};
     err_set(&job->em, "the write would exceed the limit of ");
     if (lacks_keys || !lacks_bytes)
         err_append(&job->em, "%" PRIu64 " keys", q.max_keys);
@@ -120,13 +83,9 @@ static void describe_full(struct http_job *job, bool is_own)
     if (lacks_bytes || !lacks_keys)
         err_append(&job->em, "%.3g MiB of keys and values",
                    (double)q.max_bytes / (1 << 20));
-    if (is_own && info.has_reserve)
+    if (is_own)
         err_append(&job->em, " for channels, shared settings and imports, "
                              "which rises as other keys are deleted");
-    else if (is_own)
-        kv_describe_level(
-            job->daemon, "; the reserve for channels and shared settings needs",
-            &job->em);
 }
 
 /* A read needs space too, because the leader confirms it with an entry in the log. */

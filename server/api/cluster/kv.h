@@ -27,11 +27,6 @@ json_t *json_key_value(struct slice value);
 bool read_key_text(struct call *c, const char *name, const char *text,
                    char *out);
 
-/* [loop] Append "SUBJECT feature level N, ..." to `em`, with the members that hold the level
- * back. `subject` includes the verb. */
-void kv_describe_level(const struct daemon *d, const char *subject,
-                       struct errmsg *em);
-
 /* [loop] If the job is open, explain the result `e` of consensus.h in its `em`. `is_own` is true
  * for a write below KV_OWN_PREFIX. */
 void kv_describe_err(struct http_job *job, enum err e, bool is_own);

@@ -27,7 +27,6 @@ struct txn_job {
     struct buf encoded;
     struct kv_txn txn; /* points into `encoded` */
     /* ---- */
-    bool lacks_level;
     struct consensus_result result;
 };
 
@@ -60,20 +59,8 @@ static void txn_run(void *arg)
     struct consensus *c = node_kv_consensus(job->job.daemon->kv);
     struct kv_command command = {.kind = KV_TXN,
                                  .value = {job->encoded.ptr, job->encoded.len}};
-    struct consensus_info info;
 
-    consensus_get_info(c, &info);
-    if (info.state == CONSENSUS_NONE) {
-        job_finish(&job->job, ERR_UNSUPPORTED);
-    } else if (!info.has_reserve) {
-        job->lacks_level = true;
-        kv_describe_level(job->job.daemon,
-                          "transactions and deletion by prefix need",
-                          &job->job.em);
-        job_finish(&job->job, ERR_UNSUPPORTED);
-    } else {
-        consensus_write(c, &command, KV_WRITE_MS, on_txn_done, job);
-    }
+    consensus_write(c, &command, KV_WRITE_MS, on_txn_done, job);
 }
 
 static void txn_release(void *arg)
@@ -139,8 +126,6 @@ static void reply_txn(struct call *c)
                              json_writes(job)));
     else if (job->job.err == ERR_CONFLICT)
         reply_unmet(c, job);
-    else if (job->lacks_level)
-        reply_problem(c, PROBLEM_CLUSTER_LEVEL, "%s", job->job.em.text);
     else
         reply_kv_err(c, &job->job);
 }

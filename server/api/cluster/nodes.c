@@ -17,7 +17,6 @@
 #include <sys/socket.h>
 
 #include "server/api/auth/login.h"
-#include "server/api/cluster/legacy.h"
 #include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -507,30 +506,6 @@ static bool waits(struct call *c, struct forward *f)
     return c->is_waiting || c->response != NULL;
 }
 
-/* Might this response refuse the parameter that add_condition() adds? */
-static bool may_refuse_mark(const struct call *c, const struct forward_reply *r)
-{
-    return r->status == 400 && route_is_write(c->route) &&
-           condition_is_set(&c->condition);
-}
-
-static bool names_mark(const char *problem, size_t len)
-{
-    static const char pointer[] = "\"?" CONDITION_MARK "\"";
-
-    return len > 0 && memmem(problem, len, pointer, sizeof pointer - 1) != NULL;
-}
-
-static void reply_too_old(struct call *c)
-{
-    reply_problem_with(c, PROBLEM_CONDITION_UNSUPPORTED,
-                       json_pack("{s:s}", "hint",
-                                 "Nothing was changed. Upgrade that node, or "
-                                 "send the request without the condition."),
-                       "the node %.100s is too old to check the condition",
-                       c->args[0]);
-}
-
 /* The member refuses the request, as any response before the end of the body implies. Such
  * a response is short, and is buffered completely before it is forwarded. Returns false
  * while it is incomplete. */
@@ -549,15 +524,11 @@ static bool reply_early(struct call *c, struct forward *f)
     }
     text = malloc(EARLY_ANSWER_MAX);
     len = text != NULL ? forward_take(f, text, EARLY_ANSWER_MAX) : 0;
-    if (may_refuse_mark(c, r) && names_mark(text, len)) {
-        reply_too_old(c);
-    } else {
-        reply_text(c, r->status,
-                   is_data(r) ? "application/problem+json"
-                              : "application/octet-stream",
-                   text, len);
-        add_fields(c, r);
-    }
+    reply_text(c, r->status,
+               is_data(r) ? "application/problem+json"
+                          : "application/octet-stream",
+               text, len);
+    add_fields(c, r);
     free(text);
     return true;
 }
@@ -637,8 +608,6 @@ static void end(struct call *c)
             reply_end(c, f);
         else if (r != NULL && r->status == 204)
             reply_without_body(c, r);
-        else if (r != NULL && may_refuse_mark(c, r))
-            (void)reply_early(c, f);
         else if (r != NULL)
             reply_body(c, f, r);
     } while (c->response == NULL && !waits(c, f));
@@ -694,26 +663,16 @@ static const struct route *find_inner_route(const struct call *c)
     return route;
 }
 
-/* Forward the complete condition, so that the member evaluates it or refuses the request.
- * r->target must end with a NUL, and may be replaced by `marked`. */
-#define MARKED_SIZE (URI_MAX + sizeof "&" CONDITION_MARK "=1")
-static void add_condition(struct call *c, struct forward_request *r,
-                          char marked[static MARKED_SIZE])
+/* Forward the complete condition, so that the member evaluates it or refuses the request. */
+static void add_condition(struct call *c, struct forward_request *r)
 {
     const struct condition *k = &c->condition;
-    const char *target = (const char *)r->target.ptr;
 
     if (k->match != NULL)
         r->fields.at[FORWARD_IF_MATCH] = slice_of_string(k->match);
     if (k->none_match != NULL)
         r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of_string(k->none_match);
     c->is_checked = true;
-    if (calls_service(c) || !route_is_write(c->route) || !condition_is_set(k) ||
-        legacy_checks_condition(find_inner_route(c), k->none_match))
-        return;
-    snprintf(marked, MARKED_SIZE, "%s%c" CONDITION_MARK "=1", target,
-             strchr(target, '?') != NULL ? '&' : '?');
-    r->target = slice_of_string(marked);
 }
 
 struct custom_search {
@@ -753,7 +712,6 @@ void forward_client_request(struct call *c, const struct forward_to *to)
     struct forward_request r = {
         .method = slice_of_string(c->is_head ? "HEAD" : c->route->method),
         .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
-    char marked[MARKED_SIZE];
 
     r.target = slice_of_string(inner_target(c));
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
@@ -765,14 +723,14 @@ void forward_client_request(struct call *c, const struct forward_to *to)
     }
     if (calls_service(c) && !read_custom_fields(c, &r.fields))
         return;
-    add_condition(c, &r, marked);
+    add_condition(c, &r);
     c->take = calls_service(c) ? take_for_service : take;
     c->on_reply = calls_service(c) ? correct_service_error : NULL;
     c->end = end;
     start_forward(c, to, r, calls_service(c) ? 0 : UINT_MAX);
 }
 
-/* This node checks the digest, because a released member would ignore it. Most requests have no
+/* This node checks the digest, because its header is not forwarded. Most requests have no
  * effect if their end is withheld. The others must wait here until the digest is checked, unless
  * the member will refuse the caller anyway. */
 static bool needs_spool(const struct call *c)

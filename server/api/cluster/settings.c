@@ -444,9 +444,11 @@ static bool read_change(struct json_in *in, const char *pointer,
         return false;
     }
     /* A setting that only a later version knows can still be removed. */
-    if ((out->is_removed && at < config_settings_len
-             ? shared_check(name, config_settings[at].initial, &em)
-             : shared_normalize(name, out->value, &em)) != ERR_OK) {
+    if (shared_check(name,
+                     out->is_removed && at < config_settings_len
+                         ? config_settings[at].initial
+                         : out->value,
+                     &em) != ERR_OK) {
         json_in_refuse_at(in, pointer, em.text);
         return false;
     }
@@ -467,7 +469,7 @@ static bool add_change(struct json_in *in, const char *pointer,
     if (!read_change(in, pointer, name, v, label != NULL ? trimmed : NULL,
                      &job->at[job->len++]))
         return false;
-    /* An older version stored the label with its spaces. */
+    /* A stored key may have the label with its spaces. */
     if (label != NULL && strcmp(label, trimmed) != 0) {
         job->at[job->len].is_removed = true;
         shared_key(name, label, job->at[job->len++].key);

@@ -1,5 +1,5 @@
 /* Computes the missing summaries of collections (store/named/named.h). Requests start this work, so
- * an idle node does none, and the data of an older version needs no migration.
+ * an idle node does none, and stored collections need no migration.
  *
  * Thread: the loop. */
 #pragma once

@@ -350,8 +350,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         begin_phase(b, PHASE_DOWNLOAD);
     else if (e == ERR_REFUSED)
         end_test(b, FORWARD_REFUSED,
-                 "the node refuses requests from this node, or runs an older "
-                 "version");
+                 "the node refuses requests from this node");
     else
         end_test(b, FORWARD_UNREACHABLE,
                  em->text[0] != '\0' ? em->text : err_text(e));

@@ -119,7 +119,6 @@ static void read_lines(struct all_logs *a, struct log_member *m,
                        const struct shipped_lines *shipped)
 {
     m->step = STEP_DONE;
-    m->source->lacks_before = false;
     while (log_merge_query(&a->merge, m->source, &m->query)) {
         struct log_page p = {.filter = a->filter, .limit = m->query.limit};
 
@@ -231,13 +230,9 @@ static void read_reply(struct all_logs *a, struct log_member *m)
     unsigned status = forward_answer(m->forward)->status;
     json_t *doc = json_loadb((char *)m->body.ptr, m->body.len, 0, NULL);
     const char *detail = json_string_value(json_object_get(doc, "detail"));
-    const struct line_range *range = &m->query.range;
 
     if (status == 200)
         (void)add_response(a, m, json_incref(doc));
-    else if (status == 400 && !range->is_forward &&
-             range->id != LINES_NEWEST_FIRST.id)
-        m->source->lacks_before = true;
     else
         fail_member(m, PROBLEM_NODE_REFUSED,
                     detail != NULL && *detail != '\0'

@@ -108,11 +108,8 @@ bool log_merge_query(const struct log_merge *m, const struct log_source *s,
         out->range = (struct line_range){true, max_u64(s->high, 1)};
     else if (!s->has_bounds)
         out->range = LINES_NEWEST_FIRST;
-    else if (!s->lacks_before)
-        out->range = (struct line_range){false, s->low + 1};
     else
-        *out =
-            (struct log_query){{true, max_u64(s->attempt, 1)}, LOG_MERGE_BATCH};
+        out->range = (struct line_range){false, s->low + 1};
     return true;
 }
 
@@ -165,19 +162,19 @@ static bool is_valid_response(const struct log_query *q, const json_t *items,
     return last <= next && next <= LOG_NUMBER_MAX;
 }
 
-/* Add the items [begin, end), in the direction of the merge. */
+/* Add the items in the direction of the merge. */
 static enum err add_items(struct log_merge *m, struct log_source *s,
-                          const json_t *items, size_t begin, size_t end)
+                          const json_t *items)
 {
     bool is_forward = m->start.is_forward;
+    size_t len = json_array_size(items);
     struct log_entry entry;
 
-    for (size_t i = 0; i < end - begin; i++) {
+    for (size_t i = 0; i < len; i++) {
         json_t *item;
 
-        if (!read_item(
-                json_array_get(items, is_forward ? begin + i : end - 1 - i),
-                &entry))
+        if (!read_item(json_array_get(items, is_forward ? i : len - 1 - i),
+                       &entry))
             return ERR_PROTO;
         item = json_put(json_log_entry(&entry), "node", json_string(s->name));
         item = json_put(item, "node_id", json_node_id(&s->id));
@@ -192,41 +189,12 @@ static enum err add_items(struct log_merge *m, struct log_source *s,
     return ERR_OK;
 }
 
-/* The response has the lines after s->attempt. They are usable if they reach up to s->low.
- * Otherwise more than a batch lies between s->dense and s->low, and the next attempt starts in the
- * middle. */
-static enum err add_attempt(struct log_merge *m, struct log_source *s,
-                            const json_t *items)
-{
-    size_t begin = 0, end = json_array_size(items);
-
-    if (end == LOG_MERGE_BATCH &&
-        number_of(json_array_get(items, end - 1)) < s->low) {
-        s->dense = number_of(json_array_get(items, 0)) - 1;
-        s->attempt = s->dense + (s->low - s->dense) / 2;
-        return ERR_OK;
-    }
-    while (end > 0 && number_of(json_array_get(items, end - 1)) > s->low)
-        end--;
-    if (end > count_wanted(m, s))
-        begin = end - count_wanted(m, s);
-    s->low =
-        begin > 0 ? number_of(json_array_get(items, begin)) - 1 : s->attempt;
-    if (s->low <= s->dense)
-        s->dense = 0;
-    s->attempt = s->dense;
-    if (end == 0 && s->dense > 0)
-        s->attempt += (s->low - s->dense) / 2;
-    return add_items(m, s, items, begin, end);
-}
-
 enum err log_merge_add(struct log_merge *m, struct log_source *s,
                        const struct log_query *q, const json_t *response)
 {
     const json_t *items = json_object_get(response, "items");
     uint64_t next =
         (uint64_t)json_integer_value(json_object_get(response, "next"));
-    size_t len = json_array_size(items);
 
     if (!is_valid_response(q, items, next))
         return ERR_PROTO;
@@ -234,9 +202,7 @@ enum err log_merge_add(struct log_merge *m, struct log_source *s,
     /* The lines of a source that was cut in the meantime all belong to the adjacent page. */
     if (s->is_cut && m->tail == 0)
         return ERR_OK;
-    if (q->range.is_forward && !m->start.is_forward)
-        return add_attempt(m, s, items);
-    s->is_exhausted = len < q->limit;
+    s->is_exhausted = json_array_size(items) < q->limit;
     if (m->start.is_forward) {
         m->is_lost |=
             s->high > 0 && json_is_true(json_object_get(response, "lost"));
@@ -247,7 +213,7 @@ enum err log_merge_add(struct log_merge *m, struct log_source *s,
         s->has_bounds |= next > 0;
         s->low = s->is_exhausted ? 0 : number_of(json_array_get(items, 0)) - 1;
     }
-    return add_items(m, s, items, 0, len);
+    return add_items(m, s, items);
 }
 
 /* ---- the result ---------------------------------------------------------*/

@@ -26,15 +26,11 @@
 struct log_source {
     struct node_id id;
     const char *name; /* borrowed; valid UTF-8 */
-    /* The owner sets this if the node refuses a query for the lines before a number, as the release
-     * 0.3.0 does. The merge then finds these lines by bisection, with forward queries. */
-    bool lacks_before;
     /* ---- private ---- */
     bool has_bounds, has_response, is_exhausted, is_cut;
     uint64_t low, high;
     size_t lines_read;
-    uint64_t sort_ms;        /* of the line that was read last */
-    uint64_t dense, attempt; /* of the bisection */
+    uint64_t sort_ms; /* of the line that was read last */
 };
 
 /* The owner sets the fields above the line, and zeroes the others. */

@@ -6,8 +6,7 @@
 #include "crypto/ticket.h"
 #include "server/node/node.h"
 
-/* [loop] The feature levels of this node and its cluster (schema FeatureLevel). NULL:
- * out of memory. */
+/* [loop] The schema FeatureLevel, which is constant on a member. NULL: out of memory. */
 json_t *json_feature_level(const struct node *n);
 /* The schema ClusterJoinState. Thread: any. */
 json_t *json_provision(const struct provision_status *s);

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 
 #include "base/disk_monitor.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
@@ -18,7 +17,6 @@
 #include "server/fleet/access/inventory.h"
 #include "server/fleet/release/reports.h"
 #include "server/http/server.h"
-#include "server/node/level.h"
 #include "server/node/provisional.h"
 
 #define REPORT_KEY "access"
@@ -99,8 +97,7 @@ static enum credential_view view_of(const struct cluster_access *k,
 bool cluster_access_has_logins(const struct cluster_access *k)
 {
     return is_holder(k, &k->node->key.id) &&
-           k->node->config->http_cluster_logins &&
-           node_level_is_reached(k->node, FEATURE_LEVEL_RELEASES);
+           k->node->config->http_cluster_logins;
 }
 
 static size_t count_holders(const struct cluster_access *k)
@@ -379,7 +376,6 @@ static void on_response(enum err e, const struct node_id *peer,
 static bool can_exchange(struct cluster_access *k, const struct node_id *id)
 {
     return is_holder(k, &k->node->key.id) && !is_self(k, id) &&
-           node_level_is_reached(k->node, FEATURE_LEVEL_RELEASES) &&
            node_is_online(k->node, id);
 }
 
@@ -423,8 +419,6 @@ enum err cluster_access_request(struct cluster_access *k,
 
     if (!can_exchange(k, id))
         return ERR_UNREACHABLE;
-    if (node_level_is_below(k->node, id, FEATURE_LEVEL_DIGESTS))
-        return ERR_UNSUPPORTED;
     buf_init(&request, CREDENTIALS_ENCODED_MAX);
     e = inventory_write_request(r, &request);
     if (e == ERR_OK)

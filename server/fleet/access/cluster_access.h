@@ -44,8 +44,7 @@ void cluster_access_sync(struct cluster_access *k, cluster_access_fn *done,
 bool cluster_access_has_logins(const struct cluster_access *k);
 
 /* Send a request to another member, as exchange_start() does. inventory_merge() reads the response.
- *   ERR_UNREACHABLE  the member is offline
- *   ERR_UNSUPPORTED  it is too old */
+ *   ERR_UNREACHABLE  the member is offline */
 ERR_RESULT enum err cluster_access_request(struct cluster_access *k,
                                            const struct node_id *id,
                                            const struct inventory_request *r,

@@ -6,12 +6,10 @@
 
 #include "base/clock.h"
 #include "base/disk_monitor.h"
-#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "server/auth/credentials.h"
 #include "server/http/server.h"
 #include "server/node/audit.h"
-#include "server/node/level.h"
 
 /* Other nodes can fill only half of a list, so that they cannot displace the items of holders. */
 #define ITEMS_MAX 20000u
@@ -73,8 +71,6 @@ static enum inventory_obstacle find_obstacle(const struct inventory_context *x,
         return INVENTORY_ONLY_ON_MEMBER;
     if (r->action != INVENTORY_RENEW || !inventory_is_shared(item))
         return INVENTORY_OK;
-    if (!node_level_is_reached(n, FEATURE_LEVEL_DIGESTS))
-        return INVENTORY_LOW_LEVEL;
     /* A member that is cut off may have missed the revocation of the item or of the caller. */
     if (!x->has_majority)
         return INVENTORY_NO_MAJORITY;

@@ -5,7 +5,7 @@
 
 #include "server/auth/credentials.h"
 
-/* A set has the id of its cluster in this place, so version 0.6.0 refuses the request. */
+/* A set has the id of its cluster in this place, so zeros distinguish a request from a set. */
 static const struct hash request_mark;
 
 bool inventory_is_request(struct slice message)

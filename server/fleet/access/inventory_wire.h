@@ -19,14 +19,13 @@ struct inventory_request {
     char caller[ACCESS_NAME_SIZE]; /* for the audit log */
 };
 
-/* The reason why an item was not changed. */
+/* The reason why an item was not changed. The numbers are part of a response. */
 enum inventory_obstacle {
     INVENTORY_OK,
     INVENTORY_ONLY_ON_NODE,
     INVENTORY_ONLY_ON_MEMBER, /* with a login on a full, permanent member */
     INVENTORY_NO_MAJORITY,
-    INVENTORY_LOW_LEVEL,
-    INVENTORY_NOT_SAVED,
+    INVENTORY_NOT_SAVED = 5,
     INVENTORY_OBSTACLES
 };
 

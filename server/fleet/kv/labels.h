@@ -2,8 +2,8 @@
  *
  *     firn/labels/NODE    a list of changes, as in node/labels.h
  *
- * Each node applies its own key and publishes the resulting labels, so older members need not know
- * these keys. The leader deletes the keys of former members.
+ * Each node applies its own key and publishes the resulting labels. The leader deletes the keys of
+ * former members.
  *
  * Thread: the loop. */
 #pragma once

@@ -6,9 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "raft/kv_txn.h"
-#include "server/node/level.h"
+#include "server/node/node.h"
 
 #define READ_MS 5000
 
@@ -35,7 +34,7 @@ void receipt_clear(struct kv_receipt *r)
 
 bool receipts_are_supported(const struct node *n)
 {
-    return node_level_is_reached(n, FEATURE_LEVEL_RELEASES);
+    return n->cluster.now != NULL;
 }
 
 struct kv_receipt *receipt_prepare(struct kv_receipt *r, const struct node *n)
@@ -90,7 +89,6 @@ void receipt_write(struct consensus *c, const struct kv_receipt *r,
                    const struct kv_command *command, uint64_t timeout_ms,
                    consensus_done_fn *done, void *arg)
 {
-    struct consensus_info info;
     struct receipt_writer *w;
     enum err e = ERR_NOMEM;
     struct buf txn;
@@ -103,11 +101,8 @@ void receipt_write(struct consensus *c, const struct kv_receipt *r,
     buf_init(&txn, KV_TXN_ENCODED_MAX);
     w = malloc(sizeof *w);
     note = r->note != NULL ? json_dumps(r->note, JSON_COMPACT) : strdup("{}");
-    consensus_get_info(c, &info);
-    /* The node may have left its cluster since receipt_prepare(). */
     if (w != NULL && note != NULL)
-        e = info.has_reserve ? encode_txn(r, note, command, &txn)
-                             : ERR_UNREACHABLE;
+        e = encode_txn(r, note, command, &txn);
     if (e == ERR_OK) {
         *w = (struct receipt_writer){done, arg};
         consensus_write(c,

@@ -41,7 +41,7 @@ void receipt_clear(struct kv_receipt *r);
 /* Replace the note, and take over the reference. */
 void receipt_set_note(struct kv_receipt *r, struct json_t *note);
 
-/* Does the cluster's feature level allow receipts? */
+/* Receipts are consistent keys, so they need a cluster with a member list. */
 bool receipts_are_supported(const struct node *n);
 /* Call this before the functions below. It makes `r` unused if receipts are not supported. Returns
  * `r`, or NULL if it is unused. */

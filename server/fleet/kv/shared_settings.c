@@ -8,7 +8,6 @@
 
 #include "base/statefile.h"
 #include "base/text.h"
-#include "server/fleet/kv/legacy.h"
 
 #define FILE_MAX (64u << 10)
 
@@ -45,24 +44,24 @@ enum err shared_check(const char *name, const char *value, struct errmsg *em)
     return e == ERR_OK && strlen(value) >= SHARED_VALUE_SIZE ? ERR_INVALID : e;
 }
 
-enum err shared_normalize(const char *name,
-                          char value[static SHARED_VALUE_SIZE],
-                          struct errmsg *em)
+/* Like shared_check(), but also rewrite a value with white space, which separates the fields of the
+ * file: "5 min" becomes "5m". */
+static enum err compact_value(const char *name,
+                              char value[static SHARED_VALUE_SIZE])
 {
-    size_t at = config_find(name);
-    enum err e = shared_check(name, value, em);
+    enum err e = shared_check(name, value, NULL);
     struct config c;
     struct buf text;
 
-    if (e != ERR_OK || legacy_reads_value(&config_settings[at], value))
+    if (e != ERR_OK || strpbrk(value, " \t\r\n") == NULL)
         return e;
     e = config_init(&c);
     if (e != ERR_OK)
         return e;
     buf_init(&text, SHARED_VALUE_SIZE);
-    e = config_set(&c, name, value, CONFIG_CLUSTER, NULL, em);
+    e = config_set(&c, name, value, CONFIG_CLUSTER, NULL, NULL);
     if (e == ERR_OK)
-        e = config_format(&c, at, &text);
+        e = config_format(&c, config_find(name), &text);
     if (e == ERR_OK)
         e = buf_add_u8(&text, '\0');
     if (e == ERR_OK)
@@ -131,13 +130,13 @@ void shared_take(struct shared_settings *s, const struct config_texts *labels,
     unsigned rank;
 
     shared_key_parts(key, name, label);
-    label_trim(label); /* an older member stores it as typed */
+    label_trim(label); /* a stored key may have spaces around it */
     rank = rank_of(label, labels, self);
     if (rank == 0 || value.len >= sizeof text)
         return;
     snprintf(text, sizeof text, "%.*s", (int)value.len,
              value.len > 0 ? (const char *)value.ptr : "");
-    if (shared_normalize(name, text, NULL) != ERR_OK)
+    if (compact_value(name, text) != ERR_OK)
         return;
     to = &s->at[config_find(name)];
     if (to->rank >= rank)

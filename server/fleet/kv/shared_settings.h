@@ -51,12 +51,6 @@ bool setting_is_live(const struct setting *s);
 ERR_RESULT enum err shared_check(const char *name, const char *value,
                                  struct errmsg *em);
 
-/* Like shared_check(), but also rewrite `value` unless every released version reads it: "1.5h"
- * becomes "90m". The result contains no space. */
-ERR_RESULT enum err shared_normalize(const char *name,
-                                     char value[static SHARED_VALUE_SIZE],
-                                     struct errmsg *em);
-
 /* Build the key of a setting. A NULL `label` means all nodes. */
 #define SHARED_KEY_SIZE 400
 void shared_key(const char *name, const char *label,

@@ -50,7 +50,6 @@ static json_t *respond(size_t node, const struct log_query *q)
 
 struct merge_walk {
     size_t limit, tail;
-    bool lacks_before;
     size_t pages;
     unsigned seen[NODES * LINES];
 };
@@ -71,7 +70,6 @@ static json_t *read_page(struct merge_walk *w, const char *cursor)
     for (size_t i = 0; i < NODES; i++) {
         sources[i].id.b[31] = (uint8_t)i;
         sources[i].name = "node";
-        sources[i].lacks_before = w->lacks_before;
     }
     CHECK_OK(log_merge_init(&m));
     for (size_t i = 0; i < NODES; i++) {
@@ -127,8 +125,8 @@ TEST(log_merge, both_cursors_together_return_each_line_once)
 {
     static const size_t limits[] = {97, LOG_MERGE_BATCH, 400};
 
-    for (size_t i = 0; i < 6; i++) {
-        struct merge_walk w = {.limit = limits[i / 2], .lacks_before = i % 2};
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
+        struct merge_walk w = {.limit = limits[i]};
         json_t *first = read_page(&w, NULL);
 
         CHECK_EQ_U64(count_lines(&w, first), w.limit);
@@ -143,16 +141,14 @@ TEST(log_merge, both_cursors_together_return_each_line_once)
 
 TEST(log_merge, a_tail_has_the_latest_lines_of_each_node)
 {
-    for (size_t i = 0; i < 2; i++) {
-        struct merge_walk w = {.limit = 300, .tail = 250, .lacks_before = i};
-        json_t *first = read_page(&w, NULL);
+    struct merge_walk w = {.limit = 300, .tail = 250};
+    json_t *first = read_page(&w, NULL);
 
-        count_lines(&w, first);
-        follow_cursor(&w, first, "next_cursor");
-        json_decref(first);
-        for (size_t line = 0; line < (size_t)NODES * LINES; line++)
-            CHECK_EQ_U64(w.seen[line], line % LINES >= LINES - w.tail);
-    }
+    count_lines(&w, first);
+    follow_cursor(&w, first, "next_cursor");
+    json_decref(first);
+    for (size_t line = 0; line < (size_t)NODES * LINES; line++)
+        CHECK_EQ_U64(w.seen[line], line % LINES >= LINES - w.tail);
 }
 
 TEST(log_merge, a_cursor_of_300_nodes_fits_into_a_url)
