@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/hex.h"
 #include "crypto/hash.h"
 #include "server/http/call.h"
 #include "server/http/reply.h"
@@ -16,11 +17,12 @@
 
 void etag_of_bytes(const void *state, size_t len, char out[static ETAG_MAX])
 {
+    char digits[17];
     struct hash h;
 
     hash_bytes(state, len, &h);
-    snprintf(out, ETAG_MAX, "\"%02x%02x%02x%02x%02x%02x%02x%02x\"", h.b[0],
-             h.b[1], h.b[2], h.b[3], h.b[4], h.b[5], h.b[6], h.b[7]);
+    hex_format(h.b, sizeof digits / 2, digits);
+    snprintf(out, ETAG_MAX, "\"%s\"", digits);
 }
 
 enum err etag_of_json(json_t *state, char out[static ETAG_MAX])

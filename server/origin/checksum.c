@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/escape.h"
+#include "base/hex.h"
 #include "base/text.h"
 
 static size_t digest_size(enum checksum_type type)
@@ -25,10 +25,10 @@ void checksum_format(const struct checksum *c,
     size_t size = digest_size(c->type);
 
     *out = '\0';
-    if (size > 0)
-        snprintf(out, 8, "sha%s:", size == 32 ? "256" : "512");
-    for (size_t i = 0; i < size; i++)
-        snprintf(out + 7 + 2 * i, 3, "%02x", c->digest[i]);
+    if (size == 0)
+        return;
+    snprintf(out, 8, "sha%s:", size == 32 ? "256" : "512");
+    hex_format(c->digest, size, out + 7);
 }
 
 /* ---- scanning -----------------------------------------------------------------*/
@@ -82,10 +82,8 @@ static bool take_digest(struct sums_text *t, struct checksum *out)
     if (len != 64 && len != 128)
         return false;
     *out = (struct checksum){len == 64 ? CHECKSUM_SHA256 : CHECKSUM_SHA512};
-    for (size_t i = 0; i < len / 2; i++, t->at += 2)
-        out->digest[i] =
-            (uint8_t)(hex_value(t->at[0]) * 16 + hex_value(t->at[1]));
-    return true;
+    t->at += len;
+    return hex_parse(t->at - len, len, out->digest) == ERR_OK;
 }
 
 /* The text must be nothing but a digest of this type, or of any for CHECKSUM_NONE. */

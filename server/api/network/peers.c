@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/hex.h"
 #include "base/loop.h"
 #include "crypto/ticket.h"
 #include "peers/peer_wire.h"
@@ -794,11 +795,10 @@ int peer_place_compare(const struct peer_place *a, const struct peer_place *b)
 void peer_cursor_format(const struct peer_place *at, enum peer_sort by,
                         char out[static PEER_CURSOR_SIZE])
 {
-    char id[NODE_ID_HEX_SIZE], name[2 * NODE_NAME_MAX + 1] = "";
+    char id[NODE_ID_HEX_SIZE], name[2 * NODE_NAME_MAX + 1];
 
     node_id_hex(&at->id, id);
-    for (size_t i = 0; at->name[i] != '\0'; i++)
-        snprintf(name + 2 * i, 3, "%02x", (unsigned char)at->name[i]);
+    hex_format(at->name, strlen(at->name), name);
     snprintf(out, PEER_CURSOR_SIZE, "%c%016" PRIx64 ".%s.%s", 'a' + (char)by,
              at->number, name, id);
 }
