@@ -433,6 +433,9 @@ paths:
                     where: null
                     next: null
                     help: close a QUIC connection on which nothing was received for this long
+                    allowed: a duration
+                    shareable: false
+                    needs_restart: true
                 next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -1936,17 +1939,19 @@ paths:
               schema: {$ref: "#/components/schemas/Storage"}
               example:
                 used: 3500000000
+                allocated: 3500000000
                 free: 6500000000
                 quota: 10000000000
                 min_free: 1073741824
                 disk: 500000000000
-                blobs: {blobs: 1204, bytes: 3500000000}
+                blobs: {blobs: 1204, bytes: 3500000000, allocated: 3500000000}
                 by:
-                  kept: {blobs: 12, bytes: 2000000000}
-                  cache: {blobs: 3, bytes: 500000000}
-                  documents: {blobs: 689, bytes: 500000}
-                  collections: {blobs: 500, bytes: 999500000}
-                  partial: {blobs: 0, bytes: 0}
+                  kept: {blobs: 12, bytes: 2000000000, allocated: 2000000000}
+                  cache: {blobs: 3, bytes: 500000000, allocated: 500000000}
+                  documents: {blobs: 689, bytes: 500000, allocated: 500000}
+                  collections: {blobs: 500, bytes: 999500000, allocated: 999500000}
+                  partial: {blobs: 0, bytes: 0, allocated: 0}
+                in_use: {cache: 0, partial: 0}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cache:
@@ -6112,7 +6117,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
-              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, configurations_at_risk: 0, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, configurations_at_risk: 0, configurations: [], safe: false, inventory: complete, loss_count: 1, loss_bytes: 1048576, losses: [{kind: image, name: "debian:12.4", size: 1048576, count: 1, state: copying, reason: other nodes can take it}], overlay_count: 0, overlays: [], items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
         "404": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
@@ -6136,7 +6141,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
-              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, configurations_at_risk: 0, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, configurations_at_risk: 0, configurations: [], safe: false, inventory: complete, loss_count: 1, loss_bytes: 1048576, losses: [{kind: image, name: "debian:12.4", size: 1048576, count: 1, state: copying, reason: other nodes can take it}], overlay_count: 0, overlays: [], items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -7833,6 +7838,8 @@ components:
               high: {upload_bytes_per_s: 0, download_bytes_per_s: 0}
               critical: {upload_bytes_per_s: 0, download_bytes_per_s: 0}
             exempt_local: false
+            slow_mode: false
+            slow_mode_limits: {upload_bytes_per_s: 1000000, download_bytes_per_s: 1000000}
             now: {upload_bytes_per_s: 1000000, download_bytes_per_s: 0}
     Schedules:
       description: The entries, in order.
@@ -8641,7 +8648,7 @@ components:
     Limits:
       type: object
       description: Limits of the node. A single transfer has its own limit, `max_bps`.
-      required: [upload_bytes_per_s, download_bytes_per_s, per_peer, per_priority, exempt_local, now]
+      required: [upload_bytes_per_s, download_bytes_per_s, per_peer, per_priority, exempt_local, now, slow_mode, slow_mode_limits]
       properties:
         upload_bytes_per_s: {$ref: "#/components/schemas/Rate"}
         download_bytes_per_s: {$ref: "#/components/schemas/Rate"}
@@ -8742,7 +8749,7 @@ components:
         ticket: {type: string, description: A node ticket with `id` and `addresses`.}
     Node:
       type: object
-      required: [id, name, version, state, addresses, observed_addresses, p2p, p2p_state, peers, http, http_listening, http_not_bound, data_dir, uptime_s, started, ticket, endpoint_ticket]
+      required: [id, name, version, state, addresses, observed_addresses, p2p, p2p_state, peers, http, http_listening, http_not_bound, data_dir, uptime_s, started, ticket, endpoint_ticket, cluster, relay_candidates, http_protected]
       properties:
         id: {$ref: "#/components/schemas/NodeId"}
         name: {type: string}
@@ -9458,7 +9465,7 @@ components:
         trouble: {type: [string, "null"], description: Why the cluster-wide settings are not in effect on this node.}
     Setting:
       type: object
-      required: [name, type, value, text, default, source, where, next, help]
+      required: [name, type, value, text, default, source, where, next, help, allowed, shareable, needs_restart]
       properties:
         name: {type: string}
         type: {type: string, enum: [bool, int, size, duration, choice, text, addresses, list]}
@@ -9631,7 +9638,7 @@ components:
                 oneOf: [{$ref: "#/components/schemas/CacheFigures"}, {type: "null"}]
     StoragePart:
       type: object
-      required: [blobs, bytes]
+      required: [blobs, bytes, allocated]
       properties:
         blobs: {type: integer, format: int64, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes stored on this node.}
@@ -9768,7 +9775,7 @@ components:
               signatures: {$ref: "#/components/schemas/Signatures"}
     Storage:
       type: object
-      required: [used, free, quota, min_free, disk, blobs, by]
+      required: [used, free, quota, min_free, disk, blobs, by, allocated, in_use]
       properties:
         used: {$ref: "#/components/schemas/Bytes", description: All blobs together.}
         allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `used` that takes disk space. `quota` limits this value."}
@@ -10036,7 +10043,7 @@ components:
             policy gets `site`. An empty string disables the spread.
     Placement:
       type: object
-      required: [replicas, where, spread, items]
+      required: [replicas, where, spread, items, wanted, online, left_out]
       properties:
         replicas:
           type: [integer, string, "null"]
@@ -10225,7 +10232,7 @@ components:
     Drain:
       type: object
       description: The loss report of a member, and the progress of its drain.
-      required: [node, state, images, remaining, remaining_bytes, at_risk, items]
+      required: [node, state, images, remaining, remaining_bytes, at_risk, items, safe, inventory, loss_count, loss_bytes, losses, overlay_count, overlays, configurations, configurations_at_risk]
       properties:
         node: {type: string, description: Id of the member.}
         state:
@@ -10349,7 +10356,7 @@ components:
         hash: {$ref: "#/components/schemas/Hash"}
     Image:
       type: object
-      required: [name, version, hash, size, format, virtual_size, added, node, conflict, channels, state]
+      required: [name, version, hash, size, format, virtual_size, added, node, conflict, channels, state, in_use, overlays]
       properties:
         name: {$ref: "#/components/schemas/ImageWord", readOnly: true}
         version: {$ref: "#/components/schemas/ImageWord", readOnly: true}
