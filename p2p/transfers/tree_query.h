@@ -44,7 +44,7 @@ void tree_link_close(struct tree_link *l);
 /* The end of a request. The callback may clear the query or start it again.
  *   ERR_OK         `response` is complete
  *   ERR_LIMIT      the peer is busy
- *   ERR_RESET      the peer refused, or does not know the request
+ *   ERR_RESET      the peer refused
  *   ERR_TIMEOUT    the peer was silent for `timeout_ms`
  *   ERR_CLOSED     the connection is lost
  *   ERR_TOO_LARGE  the response exceeds TREE_ANSWER_MAX

@@ -69,8 +69,7 @@ struct list_source {
     struct ranges lacks; /* requested for a waiting request, and not listed */
     bool is_partial;     /* it lacked groups, so it is not used to prefetch */
     bool is_probed;
-    bool refuses_spans; /* as a node of version 0.3.0 does */
-    unsigned retries;   /* since its last list */
+    unsigned retries; /* since its last list */
     uint64_t busy_until_ms;
     /* Requests on `failed_conn` do not wait until `failed_until_ms`. A new connection ends
      * the backoff, because the source may have restarted. Own reference, or NULL. */
@@ -360,12 +359,7 @@ static void on_response(struct tree_query *q, enum err e)
         submit_work(j->matcher);
         return;
     }
-    if (e == ERR_RESET && j->format.span > 0) {
-        j->matcher->sources[j->source].refuses_spans = true;
-        timer_start(j->matcher->timer, 0);
-    } else {
-        fail_source(j->matcher, j->source, e);
-    }
+    fail_source(j->matcher, j->source, e);
     free_job(j);
 }
 
@@ -456,10 +450,9 @@ static bool may_list_spans(const struct matcher *m, size_t source)
 {
     const struct transfers_peers *p = &m->cfg.transfers->peers;
 
-    return !m->sources[source].refuses_spans &&
-           (!m->cfg.is_base_private || p->may_see == NULL ||
-            p->may_see(&m->cfg.sources->at[source]->node.id,
-                       blob_hash(m->cfg.base), p->arg) == ERR_OK);
+    return !m->cfg.is_base_private || p->may_see == NULL ||
+           p->may_see(&m->cfg.sources->at[source]->node.id,
+                      blob_hash(m->cfg.base), p->arg) == ERR_OK;
 }
 
 /* The source must be connected. Without a probe, only aligned blocks are found. */

@@ -85,7 +85,6 @@ struct node {
     uint64_t up, down; /* bytes per second */
     enum manner manner;
     unsigned site;    /* 0: none */
-    bool is_released; /* Firn 0.3.0, which knows no sites */
     bool is_crawling; /* its pieces are too sparse to occupy a downlink */
     bool is_dead;
     bool is_fetching; /* has a core */
@@ -881,7 +880,7 @@ static void world_fetch(struct world *w, size_t node, const size_t *peers,
                                    .want_sources = 8,
                                    .max_dials = 4,
                                    .wait_ms = 5000,
-                                   .may_swarm = !n->is_released,
+                                   .may_swarm = true,
                                    .is_large = true,
                                    .starve_ms = 30000};
     struct ranges all;
@@ -895,7 +894,7 @@ static void world_fetch(struct world *w, size_t node, const size_t *peers,
         add_watcher(w, node, i, peers[i]);
     n->is_fetching = true;
     w->fetching++;
-    if (n->site != 0 && !n->is_released)
+    if (n->site != 0)
         share_fetch(w, node);
     feed(w, node, (struct fetch_event){.kind = FETCH_START});
     read_on(w, node);

@@ -238,14 +238,6 @@ TEST(sites, a_slow_neighbour_with_the_blob_is_bypassed)
     finish(2, 2, 1.05, 1.8);
 }
 
-TEST(sites, a_released_neighbour_blocks_nobody)
-{
-    begin(1, 1, 4);
-    world.node[1].is_released = true;
-    fetch_on(1, 4);
-    finish(1, 4, 1.6, 1.6);
-}
-
 TEST(sites, a_lying_neighbour_costs_little)
 {
     static const enum manner manners[] = {LIAR, CLAIMS, PROMISES};

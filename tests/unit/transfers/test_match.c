@@ -232,7 +232,6 @@ enum fault {
     FAULT_REFUSAL,
     FAULT_BUSY, /* for the first requests */
     FAULT_NO_TREE,
-    FAULT_NO_SPANS,   /* as version 0.3.0 */
     FAULT_BASE_SPANS, /* it lists the base after a true sample */
     FAULT_WRONG_ANCHORS,
 };
@@ -306,8 +305,7 @@ static void respond(struct stream *s, const struct tree_request *r)
     conn_get_stats(stream_conn(s), &stats);
     CHECK(stats.udp_payload <= 1472);
     mock.lists += is_list;
-    if ((is_list && mock.fault == FAULT_REFUSAL) ||
-        (r->kind == TREE_REQUEST_SPANS && mock.fault == FAULT_NO_SPANS)) {
+    if (is_list && mock.fault == FAULT_REFUSAL) {
         stream_reset(s, ANSWER_REFUSED);
         return;
     }
@@ -403,12 +401,6 @@ TEST(match, a_wrong_list_of_spans_costs_bytes_and_never_data)
     CHECK_EQ_U64(fetch_from_mock(FAULT_WRONG_ANCHORS, ARCHIVE), 0);
     /* A group is listed in the sample, as blocks, and once for each length of spans. */
     CHECK(mock.listed <= 4 * tree_groups(ARCHIVE));
-}
-
-TEST(match, a_source_that_refuses_spans_lists_blocks)
-{
-    CHECK_EQ_U64(fetch_from_mock(FAULT_NO_SPANS, SIZE), MOVED);
-    CHECK_EQ_U64(fetch_from_mock(FAULT_NO_SPANS, ARCHIVE), 0);
 }
 
 TEST(match, a_busy_source_is_asked_again)
