@@ -195,7 +195,7 @@ static const char version_5[] =
     " keep TEXT NOT NULL DEFAULT '';";
 
 /* Transfers that copy from an older version of their blob; how often by-products were used
- * (cache.h). And blobs.owner may be 4 (list.h), which older programs would take for damage. */
+ * (cache.h). And blobs.owner may be 4 (list.h). */
 static const char version_6[] =
     "ALTER TABLE transfers ADD COLUMN" /* hex; '': none */
     " base TEXT NOT NULL DEFAULT '';"
@@ -207,7 +207,8 @@ static const char version_6[] =
     " WHERE owner = 3;";
 
 /* Pack files (pack/pack_file.h): a negative blobs.content is a location in a pack. The files of
- * a complete blob may have holes, which older programs would take for damage. */
+ * a complete blob may have holes. Some stores of this layout also have the trigger
+ * refuse_old_backup, which no statement fires. */
 static const char version_7[] =
     "CREATE TABLE packs ("
     " id INTEGER PRIMARY KEY,"
@@ -244,13 +245,7 @@ static const char version_7[] =
     " last BLOB NOT NULL"
     ") WITHOUT ROWID, STRICT;"
     "CREATE TRIGGER summary_of_deleted AFTER DELETE ON blobs"
-    " BEGIN DELETE FROM summaries WHERE hash = old.hash; END;"
-    /* The backup of 0.2.0 ignores the layout and would omit the packs. It is the only
-     * program that changes this row with UPDATE. */
-    "CREATE TRIGGER refuse_old_backup BEFORE UPDATE ON meta"
-    " WHEN new.name = 'clean' AND EXISTS (SELECT 1 FROM packs) BEGIN"
-    " SELECT RAISE(ABORT, 'this version of firn cannot back up pack files;"
-    " use the version of the node'); END;";
+    " BEGIN DELETE FROM summaries WHERE hash = old.hash; END;";
 
 static const char *const versions[] = {version_1, version_2, version_3,
                                        version_4, version_5, version_6,
@@ -345,8 +340,8 @@ static enum err update_tables(struct db *db, int from, struct errmsg *em)
     return e;
 }
 
-/* No result depends on these indexes, and SQLite maintains them under older releases too, so they are
- * not part of a layout. After a failure, as on a full disk, the next start tries again. */
+/* No result depends on these indexes, so they are not part of a layout. After a failure, as on a full
+ * disk, the next start tries again. */
 static void add_optional_indexes(struct db *db)
 {
     static const char *const indexes[] = {

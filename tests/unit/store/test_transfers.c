@@ -321,7 +321,6 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
                        "DROP INDEX blobs_cached_by_uses;"
                        "ALTER TABLE blobs DROP COLUMN uses;"
                        "ALTER TABLE blobs DROP COLUMN holes;"
-                       "DROP TRIGGER refuse_old_backup;"
                        "DROP INDEX blobs_packed;"
                        "DROP TRIGGER summary_of_deleted;"
                        "DROP TABLE summaries;"
