@@ -44,9 +44,8 @@ struct attempt {
     struct quic *q;
     struct node_id peer;
     char alpn[QUIC_ALPN_SIZE];
-    bool is_blind;            /* to whoever answers: `peer` is empty */
-    bool is_fresh;            /* for one dial alone, as is what comes of it */
-    bool knows_private_ports; /* the peer, according to a pong */
+    bool is_blind; /* to whoever answers: `peer` is empty */
+    bool is_fresh; /* for one dial alone, as is what comes of it */
     struct candidate candidates[QUIC_MAX_DIAL_ADDRS];
     size_t len;
     struct list dials; /* who waits for it */
@@ -229,7 +228,8 @@ void dial_established(struct conn *c)
     in_vain = attempt_won(a, c->candidate);
     c->attempt = NULL;
     c->is_fresh = a->is_fresh;
-    c->wants_private_port = a->is_fresh && a->knows_private_ports;
+    c->wants_private_port =
+        a->is_fresh && c->is_extended; /* not towards stock iroh */
     for (size_t i = 0; i < a->len && !a->is_blind; i++)
         steer_add(c, &a->candidates[i].addr, a->candidates[i].is_secondary);
     while (!list_is_empty(&a->dials)) {
@@ -1080,7 +1080,6 @@ void dial_pong(struct quic *q, const struct disco_msg *pong)
             if (memcmp(k->tx, pong->tx, sizeof(k->tx)) != 0)
                 continue;
             k->is_secondary = pong->is_secondary;
-            a->knows_private_ports = pong->knows_private_ports;
             note_pong(a, k);
         }
     }

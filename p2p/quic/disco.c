@@ -203,7 +203,7 @@ static void send_pong(struct quic *q, const struct quic_datagram *d,
     struct disco_msg pong = {.type = DISCO_PONG,
                              .sender = q->cfg.key->id,
                              .seen = d->remote,
-                             .knows_private_ports = m->ranks_paths,
+                             .ranks_paths = m->ranks_paths,
                              .is_secondary = m->ranks_paths &&
                                              quic_is_secondary(q, &d->local)};
 
@@ -364,6 +364,7 @@ static bool take_addr(struct cursor *c, struct addr *out)
 }
 
 enum { PING_RANKS_PATHS = 1 };
+/* PONG_PRIVATE_PORTS is written only for 0.9.0, which moves to a private port only with it. */
 enum { PONG_SECONDARY = 1, PONG_PRIVATE_PORTS = 2 };
 
 static uint8_t take_flags(struct cursor *c)
@@ -390,7 +391,7 @@ static enum err read_ping(struct cursor *c, struct disco_msg *m)
 
 static enum err read_pong(struct cursor *c, struct disco_msg *m)
 {
-    uint8_t by_relay, flags;
+    uint8_t by_relay;
 
     if (!cursor_bytes(c, m->tx, sizeof m->tx) || !cursor_u8(c, &by_relay) ||
         by_relay > 1)
@@ -398,9 +399,7 @@ static enum err read_pong(struct cursor *c, struct disco_msg *m)
     m->by_relay = by_relay == 1;
     if (!m->by_relay && !take_addr(c, &m->seen))
         return ERR_PROTO;
-    flags = m->by_relay ? 0 : take_flags(c);
-    m->is_secondary = flags & PONG_SECONDARY;
-    m->knows_private_ports = flags & PONG_PRIVATE_PORTS;
+    m->is_secondary = !m->by_relay && (take_flags(c) & PONG_SECONDARY);
     return ERR_OK;
 }
 
@@ -468,10 +467,8 @@ static size_t write_plain(const struct disco_msg *m, uint8_t *out)
     assert(m->type == DISCO_PONG && !m->by_relay);
     out[2 + DISCO_TX_LEN] = 0;
     put_addr(out + 3 + DISCO_TX_LEN, &m->seen);
-    out[PONG_LEN] =
-        (uint8_t)((m->is_secondary ? PONG_SECONDARY : 0) |
-                  (m->knows_private_ports ? PONG_PRIVATE_PORTS : 0));
-    return PONG_LEN + (size_t)(out[PONG_LEN] != 0);
+    out[PONG_LEN] = PONG_PRIVATE_PORTS | (m->is_secondary ? PONG_SECONDARY : 0);
+    return PONG_LEN + (size_t)m->ranks_paths;
 }
 
 static size_t seal_plain(const struct box_key *k, const struct node_id *sender,

@@ -81,11 +81,9 @@ struct disco_msg {
     struct addr seen;         /* pong by UDP: where the ping came from */
     struct addr addrs[DISCO_MAX_ADDRS]; /* CALL_ME_MAYBE: of the sender */
     size_t addrs_len;
-    /* Since 0.6.0, Firn appends a byte of flags to a ping, and to the pong for such a ping. */
-    bool ranks_paths;  /* ping: see path_rank.h */
-    bool is_secondary; /* pong: see path_rank.h */
-    bool
-        knows_private_ports; /* pong: the sender does not record them as addresses */
+    /* Firn appends a byte of flags to a ping, and to the pong for such a ping; see path_rank.h. */
+    bool ranks_paths;  /* the sender of the ping does; not read from a pong */
+    bool is_secondary; /* pong */
 };
 
 /* True if the magic and the length identify a DISCO datagram. */

@@ -148,6 +148,7 @@ struct peer {
     struct key key;
     struct addr addr;
     bool gone;
+    const char *extended_alpn; /* set before peer_open_with(), or NULL */
     /* The last connection, held, and how many there were. */
     struct conn *c;
     unsigned accepted, conns_closed;
@@ -232,8 +233,11 @@ static void peer_open_with(struct peer *p, struct quic_config *cfg)
     struct errmsg em = {0};
     enum err e;
 
-    protocol = (struct quic_protocol){
-        .alpn = PAIR_ALPN, .accept = peer_accept, .arg = p, .is_bulk = true};
+    protocol = (struct quic_protocol){.alpn = PAIR_ALPN,
+                                      .extended_alpn = p->extended_alpn,
+                                      .accept = peer_accept,
+                                      .arg = p,
+                                      .is_bulk = true};
     cfg->protocols = &protocol;
     cfg->protocols_len = 1;
     e = quic_open(cfg, &p->q, &em);

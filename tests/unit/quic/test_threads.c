@@ -17,6 +17,7 @@ static struct pair *threaded_pair(uint64_t rate)
     ca.thread_rate = cb.thread_rate = rate;
     ca.max_udp_payload = cb.max_udp_payload = 1452;
     cb.max_streams = MAX_STREAMS;
+    p->a.extended_alpn = p->b.extended_alpn = "/firn/test/2";
     pair_open_with(p, &ca, &cb);
     if (rate == 0)
         RUN_UNTIL(p->loop, p->a.c->offload != NULL && p->b.c->offload != NULL);
