@@ -129,7 +129,7 @@ void conn_expect_response(struct conn *c);
 /* When the last datagram of it came: base/clock.h, monotonic. */
 uint64_t conn_heard_ms(const struct conn *c);
 
-/* The figures of a connection on a transport thread are a few milliseconds old. */
+/* On a transport thread, the figures lag by milliseconds, even behind data that was delivered. */
 struct conn_stats {
     uint64_t since_ms; /* loop time at which it was established */
     uint64_t rtt_ns;   /* smoothed */

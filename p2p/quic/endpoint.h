@@ -277,8 +277,8 @@ const char *quic_unbound(const struct quic *q);
 /* The addresses to publish, best first: the advertised ones, the mapped one, and
  * those of the sockets. A wildcard stands for the addresses of all interfaces
  * that are up, with bridges of containers and VMs last, and for loopback only
- * when there is nothing else. Returns at most QUIC_MAX_OWN_ADDRS, so that every
- * released version dials all of them. */
+ * when there is nothing else. Returns at most QUIC_MAX_OWN_ADDRS, so that a
+ * peer dials all of them. */
 #define QUIC_MAX_OWN_ADDRS 14
 size_t quic_addresses(const struct quic *q, struct addr *out, size_t max);
 /* The same without those that probably no other machine reaches. */
@@ -306,7 +306,7 @@ uint64_t quic_dial_slack_ms(const struct quic *q);
  * their relay circuits meanwhile. */
 bool quic_is_behind(const struct quic *q);
 
-/* Counters since the start, for the metrics; all only rise but the gauges. */
+/* Counters since the start; all only rise but the gauges. They lag as conn_stats does. */
 struct quic_stats {
     uint64_t conns_open;    /* gauge */
     uint64_t threads;       /* gauge: transport threads that have started */

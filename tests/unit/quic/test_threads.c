@@ -32,6 +32,15 @@ static struct quic_stats stats_of(const struct peer *p)
     return st;
 }
 
+/* The end of a stream can reach the loop before the report that counts its last bytes. */
+static bool has_counted(const struct conn *c, uint64_t bytes)
+{
+    struct conn_stats st;
+
+    conn_get_stats(c, &st);
+    return st.bytes_rx > bytes && st.bytes_tx > bytes && st.rtt_ns > 0;
+}
+
 static void check_complete(const struct flow *f, uint64_t bytes)
 {
     CHECK_ERR(f->err, ERR_OK);
@@ -67,12 +76,11 @@ TEST(threads,
 {
     enum { BYTES = 9000000 };
     struct pair *p = threaded_pair(200000);
-    struct conn_stats st;
 
     exchange(p, BYTES);
     CHECK_EQ_U64(stats_of(&p->a).threads, 1);
-    conn_get_stats(p->a.c, &st);
-    CHECK(st.bytes_rx > BYTES && st.bytes_tx > BYTES && st.rtt_ns > 0);
+    RUN_UNTIL(p->loop, has_counted(p->a.c, BYTES));
+    /* A thread publishes the endpoint's counters before those of a connection. */
     CHECK(stats_of(&p->a).bytes_rx > BYTES);
     CHECK(p->a.q->stats.bytes_rx < BYTES / 2);
     pair_free(p);
