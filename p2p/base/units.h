@@ -41,8 +41,8 @@ bool units_parse_rate(const char *text, uint64_t *out);
 #define UNITS_ROUND_SIZE 24
 void units_round_size(uint64_t bytes, char out[static UNITS_ROUND_SIZE]);
 
-/* The exact value in the largest unit that divides it: "16MiB", "90s". Every
- * released version reads these forms. */
+/* The exact value in the largest unit that divides it: "16MiB", "90s". The
+ * parsers above read these forms. */
 #define UNITS_TEXT_SIZE 32
 void units_format_size(uint64_t bytes, char out[static UNITS_TEXT_SIZE]);
 void units_format_ms(uint64_t ms, char out[static UNITS_TEXT_SIZE]);

@@ -76,8 +76,8 @@ ERR_RESULT enum err grant_read(struct cursor *c, struct grant *out);
 
 /* Requests to one holder. The owner sets the first two fields and zeroes the others. */
 struct demand_query {
-    /* `g` is borrowed for the call. NULL: the holder has refused, or does not know the request. The
-     * function does not run if the connection is lost. */
+    /* `g` is borrowed for the call. NULL: the holder has refused. The function does not run if
+     * the connection is lost. */
     void (*granted)(const struct grant *g, void *arg);
     void *arg;
     struct stream *stream; /* NULL: no request is open */

@@ -31,7 +31,7 @@ enum compression_mode { COMPRESSION_AUTO, COMPRESSION_ON, COMPRESSION_OFF };
  *     10, u8 compression, u8 wants_zeros, u8 frame_groups, varint limit,
  *     RangeSpec omitted
  *
- * `wants_chain` is the byte WANTS_CHAIN after the Get or GetMany, where version 0.3.0 ignores it. */
+ * `wants_chain` is the byte WANTS_CHAIN after the Get or GetMany. */
 struct encoding {
     enum compression_mode compression;
     bool wants_zeros;      /* the response begins with ITEM_ZERO_MAP */

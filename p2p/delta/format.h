@@ -17,8 +17,8 @@
 
 /* ---- the delta ---- */
 
-/* The request also has the Content-Encoding SPARSE_CODING, so that older nodes forward the body, but
- * never store it as content. */
+/* The request also has the Content-Encoding SPARSE_CODING, so that no recipient stores the body
+ * as content. */
 #define DELTA_TYPE "application/vnd.firn.delta"
 
 /* A record begins with its kind and a varint, the length. */

@@ -14,8 +14,8 @@
  * author chooses.
  *
  * A full member binds the auxiliaries of its default author (auxiliary.h) in the same way. Each of
- * them also signs an entry NODE/auxiliary/AUTHOR. Other nodes, including older ones, regard the
- * authors in that document as those of members, and clients show the node's name for them.
+ * them also signs an entry NODE/auxiliary/AUTHOR. Other nodes regard the authors in that document
+ * as those of members, and clients show the node's name for them.
  *
  * An entry that a consumer may not write, signed with its node key, is refused from every sender. A
  * member that stored such an entry before it learned of a demotion removes the entry (purge.h).

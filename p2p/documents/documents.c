@@ -122,7 +122,7 @@ struct doc *doc_new(struct docs *d, const struct doc_row *row)
     doc->row = *row;
     doc->key.id = row->id;
     doc->holds = 1;
-    doc->lacks_links = true; /* versions up to 0.7.0 wrote none */
+    doc->lacks_links = true; /* a stored document may have none */
     /* With a policy that cannot be read everything is fetched. */
     if (policy_parse(row->policy, &doc->policy) != ERR_OK)
         doc->policy = (struct policy){0};

@@ -427,7 +427,7 @@ static enum err add_report(const struct live_msg *m, struct buf *out)
     return e == ERR_OK ? add_heads(m, out) : e;
 }
 
-/* iroh and earlier releases of Firn ignore what follows the entry. */
+/* iroh ignores what follows the entry. */
 static enum err add_put(const struct live_msg *m, struct buf *out)
 {
     enum err e = m->content.len <= LIVE_CONTENT_MAX ? ERR_OK : ERR_TOO_LARGE;

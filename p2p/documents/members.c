@@ -227,7 +227,7 @@ static void add_to_docs(struct docs *d, const struct node_addr *peer)
 
         if (doc->shared != NULL || p != NULL)
             add_member(doc, peer);
-        /* It may have been upgraded. */
+        /* A member refuses that protocol only temporarily. */
         if (p != NULL)
             p->lacks_streams = false;
         /* Its entries arrived before its proof of membership. */

@@ -632,7 +632,7 @@ void partners_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
     p->is_neighbor = is_up;
     p->retry_ms = 0;
     if (!is_up) {
-        p->lacks_streams = false; /* it may return upgraded */
+        p->lacks_streams = false; /* the refusal may have been temporary */
         if (purge_is_removed(doc->docs, id))
             purge_soon(doc->docs);
     } else if (members_skips_gossip(doc, NULL)) {

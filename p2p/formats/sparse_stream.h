@@ -16,9 +16,9 @@
 #include "base/err.h"
 
 #define SPARSE_TYPE "application/vnd.firn.sparse"
-/* An upload also has this Content-Encoding, which older nodes refuse. */
+/* An upload also has this Content-Encoding, so that no recipient takes it for plain content. */
 #define SPARSE_CODING "firn-sparse"
-/* The end of a response's ETag. Older nodes forward the ETag, but not the media type. */
+/* The end of a response's ETag, which differs from that of the plain content. */
 #define SPARSE_ETAG_END ".sparse\""
 
 #define SPARSE_HEADER 17

@@ -614,7 +614,7 @@ static enum err copy_bytes(struct blob *b, const struct blob *from,
 }
 
 /* Copy the groups from `*at` on, up to `end`, that are all zeros or all data. The other
- * file may have its zeros written out, as released versions did. */
+ * file may have its zeros written out, as files from before layout 7 do. */
 static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
                          uint64_t end)
 {

@@ -11,7 +11,7 @@
  * not keep a blob from being deleted. Therefore it can see the files of a blob that is being
  * deleted or replaced, and store_verify() decides whether there is damage.
  *
- * The position is in the table `meta`, which older versions ignore. */
+ * The position is in the table `meta`. */
 #include "store/scrub.h"
 
 #include <fcntl.h>

@@ -626,7 +626,7 @@ static enum err recover(struct store *s, struct errmsg *em)
 }
 
 /* Neither sign suffices. The database is also unclean in a backup and after a stop on a full disk,
- * and versions before 0.8.0 leave their pid in the lock. */
+ * and the lock of a directory from before 0.8.0 has a pid even after a clean stop. */
 bool store_follows_crash(const struct store *s)
 {
     return s->was_killed && s->files.had_owner;

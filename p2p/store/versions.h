@@ -52,7 +52,7 @@ ERR_RESULT enum err version_of_name(struct db *db, const char *name,
                                     struct store_match *m);
 
 /* A file name that a drain has brought here ranks like an own name, but this node has not added it. It
- * is reported as NAME_SEEN with a reserved owner, which older releases rank in the same way. [any] */
+ * is reported as NAME_SEEN with a reserved owner. [any] */
 bool version_is_inherited(const struct name_version *v);
 /* Call it before the name gets the time `added_ms`. The latest version that this node has added itself
  * remains its own. */

@@ -92,9 +92,8 @@ static size_t write_peers(const struct transfer *t,
     return len;
 }
 
-/* The table has no column for the file name, so a download uses `image`. Releases up to 0.7.0 ignore
- * that column in a row without a URL. A name that was only looked up is omitted until the end,
- * because it would be restored as a requested name. */
+/* The table has no column for the file name, so a download uses `image`. A name that was only
+ * looked up is omitted until the end, because it would be restored as a requested name. */
 static void write_name(const struct transfer *t, struct store_transfer *row)
 {
     _Static_assert(sizeof row->import.image >= sizeof t->name,

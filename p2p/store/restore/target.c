@@ -229,8 +229,8 @@ static enum err flush(int dir, struct errmsg *em)
                            : restore_failed(em, "flush", "a directory");
 }
 
-/* Nothing is replaced. Only an earlier version of the node, which ignores the marker, can have
- * created a second entry of the same name. */
+/* Nothing is replaced. Only a program that ignores the marker can have created a second entry of
+ * the same name. */
 static enum err move_entry(int from, int to, const char *name,
                            struct errmsg *em)
 {

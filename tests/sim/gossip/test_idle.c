@@ -172,7 +172,7 @@ TEST(idle, topics_that_began_at_different_times_wake_together)
 }
 
 /* All nodes start at once. Each links to the first node, and then to random ones. Returns
- * the dials of an average node. Every `open_every`-th node is of a released version. */
+ * the dials of an average node. Every `open_every`-th node has no role, like stock iroh. */
 static double cost_of_joining(size_t nodes, size_t open_every, uint64_t seed)
 {
     struct swarm *s = swarm_new(seed);

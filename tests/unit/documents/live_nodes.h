@@ -92,7 +92,7 @@ struct live_node {
     struct node_addr at;
     unsigned news[DOC_NEWS_COUNT];
     bool gone;
-    bool lacks_streams;   /* as a released version */
+    bool lacks_streams;   /* as stock iroh */
     uint32_t max_streams; /* 0: the default */
     int64_t ahead_us;     /* its clock; may change at any time */
 };

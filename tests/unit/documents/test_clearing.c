@@ -88,7 +88,7 @@ TEST(clearing, others_have_their_turn_while_thousands_go)
     world_close(&w);
 }
 
-/* Stock iroh and older nodes delete a prefix with a single tombstone. */
+/* Stock iroh deletes a prefix with a single tombstone. */
 static enum err put_prefix_tombstone(struct db *db, void *arg)
 {
     const struct doc *doc = arg;

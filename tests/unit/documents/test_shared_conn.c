@@ -63,7 +63,7 @@ TEST(shared_conn, syncs_with_a_member_reuse_a_connection)
     close_members();
 }
 
-TEST(shared_conn, a_released_member_gets_a_connection_for_each_sync)
+TEST(shared_conn, a_peer_without_streams_gets_a_connection_for_each_sync)
 {
     open_members(true);
     CHECK_EQ_U64(sync_repeatedly(), 2 * SYNCS);
