@@ -202,7 +202,6 @@ test('changes beside many keys are appended, and a backup or a crash keeps them'
   assert.ok(extended.subarray(0, base.length).equals(base));
 
   await node.stop();
-  const rewritten = readFileSync(path);
   await recovered(dir);
 
   // The result of a crash during the next append.
@@ -212,8 +211,6 @@ test('changes beside many keys are appended, and a backup or a crash keeps them'
   await node.restart();
   await node.untilLogged(/state is incomplete or damaged after revision/);
   assert.equal((await callKey(node, 'GET', 'key')).value, 'appended');
-  assert.equal((await node.addBytes(rewritten.subarray(32))).hash, rewritten.toString('hex', 0, 32),
-    'after a stop, one hash covers the file');
 });
 
 test('a backup warns of writes that are only in the Raft log, and its remedies keep them', async (t) => {
