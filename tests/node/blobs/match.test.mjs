@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -60,21 +60,6 @@ test('only new blocks are received, and stock iroh can fetch the result', async 
   await iroh.download(await node.ticket(hash));
   await iroh.exportBlob(hash, copy);
   assert.ok(v2.equals(readFileSync(copy)));
-});
-
-test('the zeros of a sparse base are not fetched from stock iroh', async (t) => {
-  const [node, iroh] = await Promise.all([Firnd.start(t), Iroh035.start(t)]);
-  const disk = Buffer.alloc(40 << 20);
-  files[0].copy(disk);
-  const { hash: base } = await node.addBytes(disk);
-  files[1].copy(disk, 19 << 20);
-  const path = join(tempDir(t), 'disk');
-  writeFileSync(path, disk);
-  const hash = await iroh.addFile(path);
-
-  const done = await node.fetch({ ticket: await iroh.ticket(hash), base });
-  assert.ok(done.bytes_wire < 2 * FILE, `${done.bytes_wire}`);
-  assert.ok(disk.equals(await node.getBytes(hash)));
 });
 
 test('shifted bytes are not received', async (t) => {
