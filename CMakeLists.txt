@@ -78,15 +78,19 @@ if(FIRN_PROGRAMS)
   firn_folder(server/fleet/import firn_fleet_kv firn_server_origin PkgConfig::jansson)
   firn_folder(server/fleet/nbd firn_server_node firn_images)
   firn_folder(server/fleet/access firn_server_http firn_fleet_release)
+  add_library(firn_fleet STATIC server/fleet/fleet.c server/fleet/image_modules.c
+    server/fleet/replacement.c)
+  target_link_libraries(firn_fleet PUBLIC firn_fleet_access firn_fleet_holds firn_fleet_import
+    firn_fleet_nbd)
 
   # These serve both the core and the fleet.
   firn_folder(server/findings firn_fleet_access firn_fleet_holds firn_server_logs firn_fleet_nbd
     firn_server_services)
   firn_folder(server/api firn_server_findings firn_server_forward firn_server_uploads
     firn_fleet_import firn_delta PkgConfig::archive)
-  add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c
-    server/fleet/fleet.c server/fleet/image_modules.c server/fleet/replacement.c)
-  target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
+  add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c)
+  target_link_libraries(firn_daemon PUBLIC firn_server_api firn_fleet firn_server_nat
+    PkgConfig::systemd)
   firn_folder(cli firn_delta firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
     PkgConfig::jansson PkgConfig::yaml PkgConfig::archive EXCEPT main.c)
   # A follower reads the settings file as firnd does.

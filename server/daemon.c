@@ -25,7 +25,6 @@
 #include "server/api/uploads/tus.h"
 #include "server/api/watch_status.h"
 #include "server/findings/tasks.h"
-#include "server/fleet/access/cluster_access.h"
 #include "server/fleet/fleet.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/forward/forward.h"
@@ -57,7 +56,7 @@
 
 static void tick_logs(struct daemon *d)
 {
-    const struct config *now = fleet_get_settings(d);
+    const struct config *now = fleet_get_settings(d->fleet);
 
     own_log_set_limit(d->log, now->log_max_bytes);
     log_exchanges_tick(d->log_exchanges, now->log_held_max_bytes);
@@ -86,7 +85,7 @@ static void on_tick(struct timer *t, void *arg)
     long_polls_check(d, false);
     events_check(d->events);
     tick_logs(d);
-    fleet_tick(d, d->tick_period_ms);
+    fleet_tick(d->fleet, d->tick_period_ms, events_sinks(d->events) > 0);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)
@@ -109,7 +108,7 @@ static void on_tick(struct timer *t, void *arg)
     hosts_tick(d->hosts);
     cluster_save_deferred(d->node);
     directory_update(d->directory);
-    fleet_tick_second(d);
+    fleet_tick_second(d->fleet);
     if (d->api != NULL)
         api_sweep(d->api);
     if (may_skip_tick(d)) {
@@ -140,19 +139,66 @@ static void publish_task_error(struct daemon *d, const struct diag_error *e)
                                                     .text = e->text});
 }
 
+static void on_images_changed(void *arg)
+{
+    long_polls_notify(arg, LONG_POLL_IMAGES);
+}
+
+static void on_configs_changed(void *arg)
+{
+    long_polls_notify(arg, LONG_POLL_CONFIGS);
+}
+
+static void on_members_changed(void *arg)
+{
+    const struct daemon *d = arg;
+
+    if (d->fleet_events != NULL)
+        fleet_events_note_members(d->fleet_events);
+}
+
+static void on_image_news(const struct image_news *news, void *arg)
+{
+    fleet_events_note_image(((struct daemon *)arg)->fleet_events, news);
+}
+
+static void on_config_news(enum config_news news, const char *name,
+                           uint64_t revision, const struct node_id *node,
+                           void *arg)
+{
+    fleet_events_note_config(((struct daemon *)arg)->fleet_events, news, name,
+                             revision, node);
+}
+
+static void on_rollout_news(const struct rollout_news *news, void *arg)
+{
+    fleet_events_note_rollout(((struct daemon *)arg)->fleet_events, news);
+}
+
+static const struct fleet_listener fleet_listener = {
+    .images_changed = on_images_changed,
+    .configs_changed = on_configs_changed,
+    .members_changed = on_members_changed,
+    .image_news = on_image_news,
+    .config_news = on_config_news,
+    .rollout_news = on_rollout_news,
+};
+
 enum err daemon_new(const struct config *config, struct daemon **out,
                     struct errmsg *em)
 {
     struct daemon *d = calloc(1, sizeof *d);
     enum err e;
 
-    if (d == NULL)
+    if (d == NULL || fleet_new(&fleet_listener, d, &d->fleet) != ERR_OK) {
+        free(d);
         return ERR_NOMEM;
+    }
     list_init(&d->long_polls);
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
     if (e == ERR_OK)
-        fleet_init(d);
+        fleet_attach(d->fleet, d->node);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
     if (e == ERR_OK)
         e = own_log_open(d->node->data_dir, config->log_max_bytes, &d->log);
@@ -215,7 +261,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
         e = iroh_sockets_new(d->node, &d->iroh_sockets, em);
     if (e == ERR_OK)
         e = nat_new(d->node, &d->nat, em);
-    return e == ERR_OK ? fleet_open(d, em) : e;
+    return e == ERR_OK ? fleet_open(d->fleet, d->hosts, em) : e;
 }
 
 /* ---- the HTTP server --------------------------------------------------------*/
@@ -224,7 +270,7 @@ static void on_draining(struct daemon *d)
 {
     watch_status_stop(d);
     events_close(d->events);
-    fleet_begin_stop(d);
+    fleet_begin_stop(d->fleet);
     long_polls_check(d, true);
     forward_server_close(d->forward_server);
 }
@@ -304,8 +350,8 @@ enum err daemon_serve(struct daemon *d, struct errmsg *em)
                                         .hooks = &hooks};
     enum err e = api_new(&context, &d->api, em);
 
-    if (e == ERR_OK && d->reports != NULL)
-        e = cluster_access_new(d->api, d->reports, &d->access, em);
+    if (e == ERR_OK)
+        e = fleet_open_logins(d->fleet, d->api, em);
     if (e == ERR_OK)
         e = forward_server_new(d->api, d->node, d->registry,
                                &d->forward_server);
@@ -331,8 +377,7 @@ static void log_addresses(const struct daemon *d)
     }
     if (*api_socket(d->api) != '\0')
         log_info(LOG_HTTP, "serving on unix:%s", api_socket(d->api));
-    if (d->nbd != NULL)
-        log_info(LOG_IMAGES, "serving NBD on %s", d->node->config->nbd_listen);
+    fleet_announce(d->fleet);
     len = node_p2p_bound(d->node, a, CONFIG_MAX_ADDRS);
     for (size_t i = 0; i < len; i++) {
         addr_format(&a[i], text);
@@ -395,7 +440,7 @@ void daemon_close(struct daemon *d)
 {
     watch_status_stop(d);
     job_queue_close(d->jobs);
-    fleet_stop_reads(d);
+    fleet_stop_reads(d->fleet);
     long_polls_check(d, true);
     events_close(d->events);
 }
@@ -435,8 +480,7 @@ void daemon_free(struct daemon *d)
     stop_stage_set("log shipping");
     shipper_flush(d->shipper);
     stop_stage_set("the cluster's logins");
-    cluster_access_free(d->access);
-    d->access = NULL;
+    fleet_close_logins(d->fleet);
     stop_stage_set("forwarded requests");
     forward_server_free(d->forward_server);
     forwards_free(d->forwards);
@@ -449,7 +493,7 @@ void daemon_free(struct daemon *d)
     log_exchanges_close(d->log_exchanges);
     shipper_free(d->shipper);
     log_exchanges_free(d->log_exchanges);
-    fleet_close(d);
+    fleet_close(d->fleet);
 
     /* Deliver the last messages that the HTTP threads posted. */
     if (d->node != NULL)
@@ -474,7 +518,7 @@ void daemon_free(struct daemon *d)
     own_log_close(d->log);
     node_close(d->node);
     resumables_free(d->uploads);
-    fleet_free(d);
+    fleet_free(d->fleet);
     hosts_free(d->hosts);
     hits_free(d->hits);
     free(d);

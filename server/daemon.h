@@ -28,6 +28,7 @@
 struct daemon {
     /* Set by daemon_new(). */
     struct node *node;
+    struct fleet *fleet; /* see fleet/modules.h */
     struct http_job_queue *jobs;
     struct events *events;
     struct fleet_events *fleet_events;
@@ -68,31 +69,8 @@ struct daemon {
     struct iroh_sockets *iroh_sockets;
     struct nat *nat;
 
-    /* The fleet; set by fleet_open(), which daemon_open_services() calls. */
-    struct catalogue *images;
-    struct copies *copies;
-    struct boot_profiles *profiles;
-    struct leases *leases;
-    struct overlays *overlays;
-    struct nbd *nbd; /* NULL unless nbd.listen is set */
-    struct node_kv *kv;
-    struct node_settings *settings;
-    struct label_keys *label_keys;
-    struct node_channels *channels;
-    struct imports *imports;
-    struct member_expiry *expiry;
-    struct host_reports *reports;
-    struct configs *configs;
-    struct config_replicas *config_replicas;
-    struct config_cleanup *config_cleanup;
-    struct config_followers *config_followers;
-    struct rollouts *rollouts;
-    struct holds *holds;
-    uint64_t config_failures; /* that this node's followers have reported */
-
     /* Set by daemon_serve(). */
     struct api *api;
-    struct cluster_access *access; /* NULL without the services */
     struct forwards *forwards;
     struct forward_server *forward_server;
 };

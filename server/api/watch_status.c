@@ -5,6 +5,7 @@
 #include "server/daemon.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/channels.h"
 #include "server/http/call.h"
 #include "server/http/reply.h"
@@ -34,14 +35,15 @@ static enum watch_status observe_status(const struct daemon *d)
 {
     struct consensus_info keys;
 
-    consensus_get_info(node_kv_consensus(d->kv), &keys);
+    consensus_get_info(node_kv_consensus(d->fleet->kv), &keys);
     if (hosts_reaches_no_full_member(d->hosts))
         return WATCH_NO_FULL_MEMBER;
     if (keys.state == CONSENSUS_FAILED)
         return WATCH_KEYS_UNAVAILABLE;
     if (keys.state == CONSENSUS_NONE)
-        return node_channels_lacks_majority(d->channels) ? WATCH_NO_MAJORITY
-                                                         : WATCH_CURRENT;
+        return node_channels_lacks_majority(d->fleet->channels)
+                   ? WATCH_NO_MAJORITY
+                   : WATCH_CURRENT;
     return keys.has_leader ? WATCH_CURRENT : WATCH_NO_MAJORITY;
 }
 
@@ -49,7 +51,8 @@ void watch_status_tick(struct daemon *d)
 {
     enum watch_status status;
 
-    if (d->channels == NULL || watch_status_get(d) == WATCH_SHUTTING_DOWN)
+    if (d->fleet->channels == NULL ||
+        watch_status_get(d) == WATCH_SHUTTING_DOWN)
         return;
     status = observe_status(d);
     d->stale_s = status == WATCH_CURRENT ? 0 : d->stale_s + 1;

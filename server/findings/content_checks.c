@@ -12,6 +12,7 @@
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/holds/loss.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/monitor.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
@@ -68,7 +69,7 @@ static size_t check_downloads(struct findings *f, const struct survey *s,
  * Returns whether nodes are fetching all missing replicas. `summary` may be NULL. */
 static bool survey_shortage(struct findings *f, json_t *summary)
 {
-    struct survey *s = copies_survey(f->stats.job.daemon->copies);
+    struct survey *s = copies_survey(f->stats.job.daemon->fleet->copies);
     json_auto_t *unreadable = json_array();
     const struct image *im;
     bool is_supplied = true;
@@ -265,14 +266,15 @@ static void check_drains(struct findings *f, struct daemon *d)
         member_describe_all(d, &all, &len) != ERR_OK)
         return;
     for (size_t i = 0; i < len && asked < DRAINS_MAX; i++) {
-        if (!survey_is_draining(copies_survey(d->copies), &all[i].host.id) ||
+        if (!survey_is_draining(copies_survey(d->fleet->copies),
+                                &all[i].host.id) ||
             ((f->depth != FINDINGS_ALL || f->reaches_no_full_member) &&
              !all[i].host.is_self))
             continue;
         asked++;
         f->pending++;
-        loss_report(d->holds, &all[i].host.id, LOSS_AS_KNOWN, on_loss_report,
-                    f);
+        loss_report(d->fleet->holds, &all[i].host.id, LOSS_AS_KNOWN,
+                    on_loss_report, f);
     }
     free(all);
 }
@@ -323,7 +325,8 @@ static void count_follower(const struct config_key *key,
     const struct configuration *c;
 
     if (!job_is_open(&f->stats.job) ||
-        (c = configs_find(f->stats.job.daemon->configs, key->name)) == NULL)
+        (c = configs_find(f->stats.job.daemon->fleet->configs, key->name)) ==
+            NULL)
         return;
     if (f->reaches_no_full_member &&
         !node_id_equal(&key->node, &f->stats.job.node->key.id))
@@ -379,7 +382,7 @@ static bool check_config(struct findings *f, const struct configuration *c)
 {
     const struct config_revision *r = configuration_current(c);
     struct config_replica_count count = config_replicas_count(
-        f->stats.job.daemon->config_replicas, c, &r->hash);
+        f->stats.job.daemon->fleet->config_replicas, c, &r->hash);
     const json_t *tally = json_object_get(f->followers, c->name);
     long long failed = count_of(tally, "failed"),
               late = count_of(tally, "pending"),
@@ -435,8 +438,8 @@ static void on_followers_counted(enum err e, void *arg)
     size_t problems = 0;
 
     if (job_is_open(&f->stats.job)) {
-        config_replicas_survey(d->config_replicas);
-        for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
+        config_replicas_survey(d->fleet->config_replicas);
+        for (size_t it = 0; (c = configs_next(d->fleet->configs, &it)) != NULL;)
             problems += configuration_current(c) != NULL && check_config(f, c);
         if (e == ERR_OK && problems == 0 && !f->reaches_no_full_member &&
             findings_may_show(f, SCOPE_CONFIGS_READ))
@@ -453,8 +456,8 @@ static void check_configs(struct findings *f, const struct daemon *d)
     const struct configuration *c;
 
     f->followers = json_object();
-    for (size_t it = 0; d->config_replicas != NULL &&
-                        (c = configs_next(d->configs, &it)) != NULL;)
+    for (size_t it = 0; d->fleet->config_replicas != NULL &&
+                        (c = configs_next(d->fleet->configs, &it)) != NULL;)
         if (c->record.len > 0)
             f->followers = json_put(f->followers, c->name, json_object());
     if (json_object_size(f->followers) == 0)
@@ -464,7 +467,7 @@ static void check_configs(struct findings *f, const struct daemon *d)
                                      .visit = count_follower,
                                      .done = on_followers_counted,
                                      .arg = f};
-    config_followers_walk(d->config_followers, NULL, &f->walk);
+    config_followers_walk(d->fleet->config_followers, NULL, &f->walk);
 }
 
 /* ---- services and signatures ----------------------------------------------*/
@@ -615,13 +618,13 @@ void check_content(struct findings *f)
 {
     struct daemon *d = f->stats.job.daemon;
 
-    check_conflicts(f, d->images);
-    check_doubts(f, d->images);
-    check_rollouts(f, d->rollouts);
+    check_conflicts(f, d->fleet->images);
+    check_doubts(f, d->fleet->images);
+    check_rollouts(f, d->fleet->rollouts);
     check_services(f, d);
     check_trust(f, d->node);
-    check_channel_expiry(f, d->images);
-    check_config_expiry(f, d->configs);
+    check_channel_expiry(f, d->fleet->images);
+    check_config_expiry(f, d->fleet->configs);
     check_drains(f, d);
     if (f->depth == FINDINGS_ALL || f->stats.leads) {
         if (!f->reaches_no_full_member)

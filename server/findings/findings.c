@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "server/daemon.h"
 #include "server/findings/verdict.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/monitor.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
@@ -218,7 +219,7 @@ void findings_run(void *arg)
 static void on_refreshed(enum err e, void *arg)
 {
     struct findings *f = arg;
-    const struct rollouts *r = f->stats.job.daemon->rollouts;
+    const struct rollouts *r = f->stats.job.daemon->fleet->rollouts;
 
     if (job_finish_early(&f->stats.job, ERR_OK))
         return;
@@ -230,7 +231,7 @@ static void on_refreshed(enum err e, void *arg)
 void findings_refresh(struct findings *f, job_fn *run)
 {
     f->run = run;
-    rollouts_refresh(f->stats.job.daemon->rollouts, on_refreshed, f);
+    rollouts_refresh(f->stats.job.daemon->fleet->rollouts, on_refreshed, f);
 }
 
 void findings_release(void *arg)

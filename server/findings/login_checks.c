@@ -6,6 +6,7 @@
 #include "server/findings/findings.h"
 #include "server/fleet/access/cluster_access.h"
 #include "server/fleet/access/inventory.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/release/reports.h"
 #include "server/http/server.h"
 
@@ -86,7 +87,7 @@ static void check_inventory(struct findings *f)
 
 static void check_reports(struct findings *f, bool knows_others)
 {
-    struct cluster_access *k = f->stats.job.daemon->access;
+    struct cluster_access *k = f->stats.job.daemon->fleet->access;
     struct node *n = f->stats.job.node;
     struct name_list open = {0}, closed = {0}, anonymous = {0};
     const struct cluster_member *m;
@@ -138,5 +139,5 @@ void check_logins(struct findings *f)
         return;
     }
     f->pending++;
-    host_reports_refresh(f->stats.job.daemon->reports, on_refreshed, f);
+    host_reports_refresh(f->stats.job.daemon->fleet->reports, on_refreshed, f);
 }

@@ -10,6 +10,7 @@
 #include "images/survey.h"
 #include "server/daemon.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 
 const char *member_state_name(enum member_state s)
@@ -27,7 +28,7 @@ static enum member_role find_role(struct daemon *d, const struct node_id *id)
 {
     struct consensus_info raft;
 
-    consensus_get_info(node_kv_consensus(d->kv), &raft);
+    consensus_get_info(node_kv_consensus(d->fleet->kv), &raft);
     if (raft.has_leader && node_id_equal(&raft.leader, id))
         return MEMBER_ROLE_LEADER;
     for (size_t i = 0; i < raft.servers_len; i++)
@@ -49,7 +50,7 @@ void member_describe(struct daemon *d, const struct node_id *id,
         out->host.is_ephemeral ? MEMBER_ROLE_EPHEMERAL : find_role(d, id);
     if (out->host.presence != HOST_ONLINE)
         out->state = MEMBER_OFFLINE;
-    else if (survey_is_draining(copies_survey(d->copies), id))
+    else if (survey_is_draining(copies_survey(d->fleet->copies), id))
         out->state = MEMBER_DRAINING;
     else
         out->state = MEMBER_ONLINE;
@@ -189,7 +190,7 @@ json_t *json_member_report(struct daemon *d, const struct member_report *m)
 
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
 {
-    const struct consensus *c = node_kv_consensus(daemon->kv);
+    const struct consensus *c = node_kv_consensus(daemon->fleet->kv);
     const struct node *n = daemon->node;
     struct consensus_info info;
 

@@ -13,6 +13,7 @@
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/kv/settings.h"
+#include "server/fleet/modules.h"
 #include "server/http/server.h"
 #include "server/logs/own_log.h"
 
@@ -68,7 +69,7 @@ static void check_agreement(struct findings *f, enum keys_agreement agreement,
     struct name_list nodes = {0};
 
     for (size_t it = 0;
-         consensus_next_claim(node_kv_consensus(d->kv), &it, &claim);) {
+         consensus_next_claim(node_kv_consensus(d->fleet->kv), &it, &claim);) {
         char id[NODE_ID_SHORT_SIZE];
 
         if (claim.agreement == agreement)
@@ -81,7 +82,8 @@ static void check_agreement(struct findings *f, enum keys_agreement agreement,
 
 static void check_split(struct findings *f)
 {
-    const struct consensus *c = node_kv_consensus(f->stats.job.daemon->kv);
+    const struct consensus *c =
+        node_kv_consensus(f->stats.job.daemon->fleet->kv);
     const char *remedy =
         "Each part accepts writes that the others lack. Recover once, on any "
         "full member. The members of the other parts then save the changes "
@@ -116,8 +118,8 @@ static void check_discarded(struct findings *f)
 {
     struct consensus_discarded x;
 
-    if (!consensus_get_discarded(node_kv_consensus(f->stats.job.daemon->kv),
-                                 &x))
+    if (!consensus_get_discarded(
+            node_kv_consensus(f->stats.job.daemon->fleet->kv), &x))
         return;
     if (x.error == ERR_OK)
         findings_add(f, FINDING_KEYS_DISCARDED, NULL,
@@ -450,7 +452,7 @@ static void check_key_quota(struct findings *f, const struct kv_quota *q,
 void check_node(struct findings *f)
 {
     const struct daemon *d = f->stats.job.daemon;
-    const char *problem = node_settings_trouble(d->settings);
+    const char *problem = node_settings_trouble(d->fleet->settings);
 
     check_clock(f);
     check_space(f, &f->stats.store);

@@ -9,6 +9,7 @@
 #include "server/fleet/configurations/configs.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 
 #define NAMED_MAX 3
@@ -154,7 +155,7 @@ static bool take_census(struct site_census *c, struct daemon *d)
 {
     size_t *holders;
 
-    *c = (struct site_census){.survey = copies_survey(d->copies)};
+    *c = (struct site_census){.survey = copies_survey(d->fleet->copies)};
     survey_nodes(c->survey);
     c->sites = calloc(c->survey->roster.len + 1, sizeof *c->sites);
     c->site_of = calloc(2 * (c->survey->roster.len + 1), sizeof *c->site_of);
@@ -162,10 +163,10 @@ static bool take_census(struct site_census *c, struct daemon *d)
         return false;
     holders = c->site_of + c->survey->roster.len + 1;
     group_members(c, d->hosts);
-    c->voters = count_voters(c, node_kv_consensus(d->kv));
+    c->voters = count_voters(c, node_kv_consensus(d->fleet->kv));
     if (c->len > 0) {
         count_images(c);
-        count_configs(c, d->configs, holders);
+        count_configs(c, d->fleet->configs, holders);
     }
     return true;
 }

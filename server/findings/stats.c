@@ -9,6 +9,7 @@
 #include "images/leases.h"
 #include "server/daemon.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/logs/own_log.h"
 
 #define USES_MAX 256 /* each is a series in Prometheus */
@@ -105,16 +106,16 @@ enum err stats_read(struct stats_job *stats)
     transfers_get_stats(n->transfers, &stats->blobs);
     limits_get_stats(transfers_limits(n->transfers), &stats->limits);
     docs_get_stats(n->docs, &stats->docs);
-    copies_get_stats(daemon->copies, &stats->copies);
+    copies_get_stats(daemon->fleet->copies, &stats->copies);
     if (e == ERR_OK)
-        e = add_uses(daemon->leases, true, stats);
+        e = add_uses(daemon->fleet->leases, true, stats);
     if (e == ERR_OK)
-        e = add_uses(daemon->leases, false, stats);
-    boot_profiles_get_stats(daemon->profiles, &stats->profiles);
-    nbd_get_stats(daemon->nbd, &stats->nbd);
+        e = add_uses(daemon->fleet->leases, false, stats);
+    boot_profiles_get_stats(daemon->fleet->profiles, &stats->profiles);
+    nbd_get_stats(daemon->fleet->nbd, &stats->nbd);
     shipper_get_status(daemon->shipper, &stats->shipping);
     stats->log_unsaved = own_log_get_status(daemon->log).dropped;
-    consensus_get_info(node_kv_consensus(daemon->kv), &stats->keys);
+    consensus_get_info(node_kv_consensus(daemon->fleet->kv), &stats->keys);
     if (stats->keys.write == ERR_OK)
         err_set(&stats->keys_missing, "%s", stats->keys.why);
     else if (stats->keys.state != CONSENSUS_NONE)

@@ -1,11 +1,10 @@
 #include "server/fleet/fleet.h"
 
+#include <stdlib.h>
+
+#include "base/log.h"
 #include "images/copies.h"
 #include "images/leases.h"
-#include "server/api/long_poll.h"
-#include "server/api/status/events.h"
-#include "server/api/status/fleet_events.h"
-#include "server/daemon.h"
 #include "server/fleet/access/cluster_access.h"
 #include "server/fleet/configurations/cleanup.h"
 #include "server/fleet/configurations/followers.h"
@@ -18,218 +17,251 @@
 #include "server/fleet/kv/labels.h"
 #include "server/fleet/kv/member_expiry.h"
 #include "server/fleet/kv/settings.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/nbd/nbd.h"
 #include "server/fleet/release/reports.h"
 #include "server/fleet/replacement.h"
 #include "server/fleet/rollout/channels.h"
 #include "server/fleet/rollout/rollouts.h"
+#include "server/node/node.h"
 #include "server/node/stop_stage.h"
 
 /* ---- starting -------------------------------------------------------------*/
 
-static enum store_hold find_hold(const struct hash *h, void *arg)
+enum err fleet_new(const struct fleet_listener *listener, void *arg,
+                   struct fleet **out)
 {
-    return holds_find_strongest(((struct daemon *)arg)->holds, h);
+    struct fleet *f = malloc(sizeof *f);
+
+    if (f == NULL)
+        return ERR_NOMEM;
+    *f = (struct fleet){.listener = listener, .listener_arg = arg};
+    *out = f;
+    return ERR_OK;
 }
 
-void fleet_init(struct daemon *d)
+static enum store_hold find_hold(const struct hash *h, void *arg)
 {
-    store_set_holds(d->node->store, find_hold, d);
+    return holds_find_strongest(((struct fleet *)arg)->holds, h);
+}
+
+void fleet_attach(struct fleet *f, struct node *node)
+{
+    f->node = node;
+    store_set_holds(node->store, find_hold, f);
 }
 
 static void on_configs_changed(void *arg)
 {
-    struct daemon *d = arg;
+    struct fleet *f = arg;
 
-    if (d->config_replicas != NULL)
-        config_replicas_reconcile(d->config_replicas);
-    if (d->rollouts != NULL)
-        rollouts_note_configs(d->rollouts);
-    long_polls_notify(d, LONG_POLL_CONFIGS);
+    if (f->config_replicas != NULL)
+        config_replicas_reconcile(f->config_replicas);
+    if (f->rollouts != NULL)
+        rollouts_note_configs(f->rollouts);
+    f->listener->configs_changed(f->listener_arg);
 }
 
 static void on_config_news(enum config_news news, const char *name,
                            uint64_t revision, const struct node_id *node,
                            void *arg)
 {
-    fleet_events_note_config(((struct daemon *)arg)->fleet_events, news, name,
-                             revision, node);
+    const struct fleet *f = arg;
+
+    f->listener->config_news(news, name, revision, node, f->listener_arg);
 }
 
-static enum err open_configs(struct daemon *d)
+static enum err open_configs(struct fleet *f)
 {
-    struct consensus *consensus = node_kv_consensus(d->kv);
+    struct consensus *consensus = node_kv_consensus(f->kv);
     enum err e =
-        configs_new(&(struct configs_config){d->node, d->kv, on_configs_changed,
-                                             on_config_news, d},
-                    &d->configs);
+        configs_new(&(struct configs_config){f->node, f->kv, on_configs_changed,
+                                             on_config_news, f},
+                    &f->configs);
 
     if (e == ERR_OK)
         e = config_followers_new(
-            &(struct config_followers_config){d->node, d->kv, d->configs,
-                                              d->reports, on_config_news, d},
-            &d->config_followers);
+            &(struct config_followers_config){f->node, f->kv, f->configs,
+                                              f->reports, on_config_news, f},
+            &f->config_followers);
     if (e == ERR_OK)
-        e = config_cleanup_new(d->node, d->hosts, consensus, d->configs,
-                               d->config_followers, &d->config_cleanup);
+        e = config_cleanup_new(f->node, f->hosts, consensus, f->configs,
+                               f->config_followers, &f->config_cleanup);
     if (e != ERR_OK)
         return e;
     return config_replicas_new(
-        &(struct config_replicas_config){d->node, d->hosts, consensus,
-                                         d->configs, copies_survey(d->copies)},
-        &d->config_replicas);
+        &(struct config_replicas_config){f->node, f->hosts, consensus,
+                                         f->configs, copies_survey(f->copies)},
+        &f->config_replicas);
 }
 
 static void on_labels_changed(void *arg)
 {
-    struct daemon *d = arg;
+    struct fleet *f = arg;
 
-    copies_set_labels(d->copies, d->node->labels.text);
-    node_settings_note_labels(d->settings);
+    copies_set_labels(f->copies, f->node->labels.text);
+    node_settings_note_labels(f->settings);
 }
 
-static void on_rollout_news(const struct rollout_news *news, void *arg)
+enum err fleet_open(struct fleet *f, struct hosts *hosts, struct errmsg *em)
 {
-    fleet_events_note_rollout(((struct daemon *)arg)->fleet_events, news);
-}
+    enum err e;
 
-enum err fleet_open(struct daemon *d, struct errmsg *em)
-{
-    enum err e = image_modules_open(d);
-
-    if (e == ERR_OK && *config_nbd_socket(d->node->config) != '\0')
-        e = nbd_new(d->node,
-                    &(struct disk_modules){d->node->store, d->images, d->leases,
-                                           d->profiles},
-                    &d->nbd, em);
+    f->hosts = hosts;
+    e = image_modules_open(f);
+    if (e == ERR_OK && *config_nbd_socket(f->node->config) != '\0')
+        e = nbd_new(f->node,
+                    &(struct disk_modules){f->node->store, f->images, f->leases,
+                                           f->profiles},
+                    &f->nbd, em);
     if (e == ERR_OK)
-        e = node_kv_new(d->node, &d->kv);
+        e = node_kv_new(f->node, &f->kv);
     if (e == ERR_OK)
-        e = node_settings_new(&(struct node_settings_config){d->node, d->kv,
-                                                             d->copies,
-                                                             d->profiles},
-                              &d->settings);
+        e = node_settings_new(&(struct node_settings_config){f->node, f->kv,
+                                                             f->copies,
+                                                             f->profiles},
+                              &f->settings);
     if (e == ERR_OK)
         e = label_keys_new(
-            &(struct label_keys_config){d->node, d->kv, on_labels_changed, d},
-            &d->label_keys);
+            &(struct label_keys_config){f->node, f->kv, on_labels_changed, f},
+            &f->label_keys);
     if (e == ERR_OK)
-        e = node_channels_new(d->node, d->kv, copies_survey(d->copies),
-                              &d->channels);
+        e = node_channels_new(f->node, f->kv, copies_survey(f->copies),
+                              &f->channels);
     if (e == ERR_OK)
-        e = host_reports_new(d->node, d->kv, &d->reports);
+        e = host_reports_new(f->node, f->kv, &f->reports);
     if (e == ERR_OK) {
-        hosts_attach(d->hosts, d->images, d->label_keys, d->reports);
-        e = open_configs(d);
+        hosts_attach(f->hosts, f->images, f->label_keys, f->reports);
+        e = open_configs(f);
     }
     if (e == ERR_OK)
         e = rollouts_new(
-            &(struct rollouts_config){d->node, d->kv, d->images, d->copies,
-                                      d->configs, d->config_followers, d->hosts,
-                                      d->reports, on_rollout_news, d},
-            &d->rollouts);
+            &(struct rollouts_config){f->node, f->kv, f->images, f->copies,
+                                      f->configs, f->config_followers, f->hosts,
+                                      f->reports, f->listener->rollout_news,
+                                      f->listener_arg},
+            &f->rollouts);
     if (e == ERR_OK)
         e = holds_new(
-            &(struct holds_config){d->node, d->hosts, copies_survey(d->copies),
-                                   d->leases, d->overlays,
-                                   node_kv_consensus(d->kv), d->configs,
-                                   d->config_replicas, d->rollouts},
-            &d->holds);
+            &(struct holds_config){f->node, f->hosts, copies_survey(f->copies),
+                                   f->leases, f->overlays,
+                                   node_kv_consensus(f->kv), f->configs,
+                                   f->config_replicas, f->rollouts},
+            &f->holds);
     if (e == ERR_OK)
         e = imports_new(
-            &(struct imports_config){d->node, d->kv, d->images, d->copies},
-            &d->imports);
+            &(struct imports_config){f->node, f->kv, f->images, f->copies},
+            &f->imports);
     if (e == ERR_OK)
-        e = member_expiry_new(d->node, node_kv_consensus(d->kv), &d->expiry);
+        e = member_expiry_new(f->node, node_kv_consensus(f->kv), &f->expiry);
     return e;
+}
+
+/* fleet_open() creates this module last. */
+static bool is_open(const struct fleet *f)
+{
+    return f->expiry != NULL;
+}
+
+enum err fleet_open_logins(struct fleet *f, struct api *api, struct errmsg *em)
+{
+    return is_open(f) ? cluster_access_new(api, f->reports, &f->access, em)
+                      : ERR_OK;
+}
+
+void fleet_announce(const struct fleet *f)
+{
+    if (f->nbd != NULL)
+        log_info(LOG_IMAGES, "serving NBD on %s", f->node->config->nbd_listen);
 }
 
 /* ---- running --------------------------------------------------------------*/
 
-/* fleet_open() creates this module last. */
-static bool is_open(const struct daemon *d)
+const struct config *fleet_get_settings(const struct fleet *f)
 {
-    return d->expiry != NULL;
+    return is_open(f) ? node_settings_now(f->settings) : f->node->config;
 }
 
-const struct config *fleet_get_settings(const struct daemon *d)
+void fleet_tick(struct fleet *f, uint64_t period_ms, bool is_watched)
 {
-    return is_open(d) ? node_settings_now(d->settings) : d->node->config;
-}
-
-void fleet_tick(struct daemon *d, uint64_t period_ms)
-{
-    if (!is_open(d))
+    if (!is_open(f))
         return;
-    config_followers_tick(d->config_followers, period_ms);
-    holds_tick(d->holds);
-    label_keys_tick(d->label_keys);
-    if (d->access != NULL)
-        cluster_access_tick(d->access);
-    host_reports_tick(d->reports);
-    rollouts_tick(d->rollouts, events_sinks(d->events) > 0);
+    config_followers_tick(f->config_followers, period_ms);
+    holds_tick(f->holds);
+    label_keys_tick(f->label_keys);
+    if (f->access != NULL)
+        cluster_access_tick(f->access);
+    host_reports_tick(f->reports);
+    rollouts_tick(f->rollouts, is_watched);
 }
 
-void fleet_tick_second(struct daemon *d)
+void fleet_tick_second(struct fleet *f)
 {
-    if (!is_open(d))
+    if (!is_open(f))
         return;
-    configs_tick(d->configs);
-    config_replicas_tick(d->config_replicas);
-    config_cleanup_tick(d->config_cleanup);
-    member_expiry_tick(d->expiry,
-                       fleet_get_settings(d)->cluster_expire_after_ms);
-    if (!node_is_consumer(d->node, &d->node->key.id))
-        replacement_tick(d);
+    configs_tick(f->configs);
+    config_replicas_tick(f->config_replicas);
+    config_cleanup_tick(f->config_cleanup);
+    member_expiry_tick(f->expiry,
+                       fleet_get_settings(f)->cluster_expire_after_ms);
+    if (!node_is_consumer(f->node, &f->node->key.id))
+        replacement_tick(f);
 }
 
 /* ---- stopping -------------------------------------------------------------*/
 
-void fleet_begin_stop(struct daemon *d)
+void fleet_begin_stop(struct fleet *f)
 {
-    holds_stop(d->holds);
+    holds_stop(f->holds);
 }
 
-void fleet_stop_reads(struct daemon *d)
+void fleet_stop_reads(struct fleet *f)
 {
-    leases_stop(d->leases);
-    nbd_close(d->nbd);
+    leases_stop(f->leases);
+    nbd_close(f->nbd);
 }
 
-void fleet_close(struct daemon *d)
+void fleet_close_logins(struct fleet *f)
+{
+    cluster_access_free(f->access);
+    f->access = NULL;
+}
+
+void fleet_close(struct fleet *f)
 {
     stop_stage_set("drains");
-    holds_close(d->holds);
+    holds_close(f->holds);
     stop_stage_set("NBD connections");
-    nbd_free(d->nbd);
-    d->nbd = NULL;
+    nbd_free(f->nbd);
+    f->nbd = NULL;
     stop_stage_set("rollouts");
-    host_reports_close(d->reports);
-    rollouts_close(d->rollouts);
+    host_reports_close(f->reports);
+    rollouts_close(f->rollouts);
     stop_stage_set("configurations and imports");
-    config_replicas_close(d->config_replicas);
-    config_followers_close(d->config_followers);
-    configs_close(d->configs);
-    imports_free(d->imports);
-    member_expiry_free(d->expiry);
-    node_channels_free(d->channels);
-    d->channels = NULL;
-    hosts_detach(d->hosts);
-    label_keys_free(d->label_keys);
-    node_settings_free(d->settings);
+    config_replicas_close(f->config_replicas);
+    config_followers_close(f->config_followers);
+    configs_close(f->configs);
+    imports_free(f->imports);
+    member_expiry_free(f->expiry);
+    node_channels_free(f->channels);
+    f->channels = NULL;
+    hosts_detach(f->hosts);
+    label_keys_free(f->label_keys);
+    node_settings_free(f->settings);
     stop_stage_set("the Raft process");
-    node_kv_free(d->kv);
+    node_kv_free(f->kv);
     stop_stage_set("images");
-    image_modules_close(d);
+    image_modules_close(f);
 }
 
-void fleet_free(struct daemon *d)
+void fleet_free(struct fleet *f)
 {
-    holds_free(d->holds);
-    rollouts_free(d->rollouts);
-    config_replicas_free(d->config_replicas);
-    config_cleanup_free(d->config_cleanup);
-    config_followers_free(d->config_followers);
-    configs_free(d->configs);
-    host_reports_free(d->reports);
+    holds_free(f->holds);
+    rollouts_free(f->rollouts);
+    config_replicas_free(f->config_replicas);
+    config_cleanup_free(f->config_cleanup);
+    config_followers_free(f->config_followers);
+    configs_free(f->configs);
+    host_reports_free(f->reports);
+    free(f);
 }

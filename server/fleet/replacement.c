@@ -3,12 +3,12 @@
 #include <inttypes.h>
 
 #include "base/log.h"
-#include "server/daemon.h"
 #include "server/fleet/holds/loss.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/labels.h"
 #include "server/fleet/kv/member_expiry.h"
 #include "server/fleet/kv/settings.h"
+#include "server/fleet/modules.h"
 #include "server/node/audit.h"
 #include "server/node/node.h"
 
@@ -18,37 +18,37 @@
 
 /* The members are copies, because the removal changes the list. */
 struct replacement {
-    struct daemon *daemon;
+    struct fleet *fleet;
     struct cluster_member old, successor;
 };
 
 /* NULL: `old` stays. */
 static const struct cluster_member *
-find_successor(struct daemon *d, const struct cluster_member *old)
+find_successor(struct fleet *f, const struct cluster_member *old)
 {
-    uint64_t dead_ms = node_settings_now(d->settings)->peers.dead_ms;
+    uint64_t dead_ms = node_settings_now(f->settings)->peers.dead_ms;
     const struct cluster_member *m;
     uint64_t last_seen_ms;
 
-    if (member_expiry_offline_ms(d->expiry, &old->id) < dead_ms)
+    if (member_expiry_offline_ms(f->expiry, &old->id) < dead_ms)
         return NULL;
-    last_seen_ms = hosts_get(d->hosts, &old->id).last_seen_ms;
+    last_seen_ms = hosts_get(f->hosts, &old->id).last_seen_ms;
     for (size_t it = 0;
-         (m = members_next(d->node->cluster.now->members, &it)) != NULL;)
+         (m = members_next(f->node->cluster.now->members, &it)) != NULL;)
         if (member_may_replace(m, old) &&
             last_seen_ms < m->since_ms + OVERLAP_FACTOR * dead_ms &&
-            hosts_is_online(d->hosts, &m->id) &&
-            hosts_get(d->hosts, &m->id).has_reported)
+            hosts_is_online(f->hosts, &m->id) &&
+            hosts_get(f->hosts, &m->id).has_reported)
             return m;
     return NULL;
 }
 
 /* Returns true once the successor has the labels. Its setting node.labels prevails over the old one's. */
-static bool transfer_labels(struct daemon *d, const struct node_id *from,
+static bool transfer_labels(struct fleet *f, const struct node_id *from,
                             const struct node_id *to)
 {
-    struct host replaced = hosts_get(d->hosts, from);
-    struct host successor = hosts_get(d->hosts, to);
+    struct host replaced = hosts_get(f->hosts, from);
+    struct host successor = hosts_get(f->hosts, to);
     struct buf old, own, missing;
     bool is_done;
 
@@ -60,7 +60,7 @@ static bool transfer_labels(struct daemon *d, const struct node_id *from,
         host_labels(&successor, &own) == ERR_OK &&
         labels_subtract((const char *)old.ptr, (const char *)own.ptr,
                         &missing) == ERR_OK &&
-        label_keys_inherit(d->label_keys, from, to, (const char *)missing.ptr);
+        label_keys_inherit(f->label_keys, from, to, (const char *)missing.ptr);
     buf_clear(&old);
     buf_clear(&own);
     buf_clear(&missing);
@@ -99,7 +99,7 @@ static void record_replacement(const struct replacement *r,
     }
     log_info(LOG_NODE, "node %.10s has replaced the offline consumer %.10s %s",
              successor, old, r->old.name);
-    audit_add(r->daemon->node->audit,
+    audit_add(r->fleet->node->audit,
               &(struct audit_entry){.by = "peer",
                                     .name = successor,
                                     .action = "replaceMember",
@@ -113,7 +113,7 @@ static void record_replacement(const struct replacement *r,
 static void remove_replaced(enum err e, struct loss_report *report, void *arg)
 {
     const struct replacement *r = arg;
-    struct node *n = r->daemon->node;
+    struct node *n = r->fleet->node;
 
     if (e != ERR_OK)
         return;
@@ -126,21 +126,21 @@ static void remove_replaced(enum err e, struct loss_report *report, void *arg)
     loss_report_free(report);
 }
 
-void replacement_tick(struct daemon *d)
+void replacement_tick(struct fleet *f)
 {
-    const struct join_cluster *c = d->node->cluster.now;
+    const struct join_cluster *c = f->node->cluster.now;
     struct replacement due[BATCH_MAX];
     const struct cluster_member *old;
     size_t it = 0, len = 0;
 
     while (c != NULL && len < BATCH_MAX &&
            (old = members_next(c->members, &it)) != NULL) {
-        const struct cluster_member *m = find_successor(d, old);
+        const struct cluster_member *m = find_successor(f, old);
 
-        if (m != NULL && transfer_labels(d, &old->id, &m->id))
-            due[len++] = (struct replacement){d, *old, *m};
+        if (m != NULL && transfer_labels(f, &old->id, &m->id))
+            due[len++] = (struct replacement){f, *old, *m};
     }
     for (size_t i = 0; i < len; i++)
-        loss_report(d->holds, &due[i].old.id, LOSS_AS_KNOWN, remove_replaced,
+        loss_report(f->holds, &due[i].old.id, LOSS_AS_KNOWN, remove_replaced,
                     &due[i]);
 }

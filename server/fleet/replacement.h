@@ -13,7 +13,7 @@
  * Thread: the loop. */
 #pragma once
 
-struct daemon;
+struct fleet;
 
 /* Call this directly after member_expiry_tick(). */
-void replacement_tick(struct daemon *d);
+void replacement_tick(struct fleet *f);

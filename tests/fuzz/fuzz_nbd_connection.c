@@ -8,6 +8,7 @@
 #include "base/minmax.h"
 #include "crypto/tree.h"
 #include "real_node.inc.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/nbd/nbd_int.h"
 #include "store/blob.h"
 #include "transfers/pull.h"
@@ -312,7 +313,7 @@ static bool check_reply(struct cursor *c)
 
 static struct nbd_conn *find_connection(void)
 {
-    struct list *all = &real.daemon->nbd->connections;
+    struct list *all = &real.daemon->fleet->nbd->connections;
 
     return list_is_empty(all) ? NULL
                               : LIST_ENTRY(all->next, struct nbd_conn, node);
@@ -423,7 +424,8 @@ static void open_node(void)
     REQUIRE(real_call("PUT /api/v1/images/a/stable",
                       (struct slice){channel, sizeof channel - 1}) == 201);
     store_get(real.node->store,
-              &catalogue_find(real.daemon->images, "a", "1", &is_version)->hash,
+              &catalogue_find(real.daemon->fleet->images, "a", "1", &is_version)
+                   ->hash,
               on_disk_blob, NULL);
     while (disk_blob == NULL)
         loop_run_once(real.node->loop, 1);
@@ -438,7 +440,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         open_node();
     if (len < 2)
         return 0;
-    server = real.daemon->nbd;
+    server = real.daemon->fleet->nbd;
     REQUIRE(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
                        pair) == 0);
     /* The node must send a piece in several steps. */

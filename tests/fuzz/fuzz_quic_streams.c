@@ -27,6 +27,7 @@
 #include "real_node.inc.h"
 #include "relay/relay.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
@@ -299,7 +300,7 @@ static void await_helpers(void)
     }
     if (has_called_raft) {
         member.pending++;
-        consensus_read(node_kv_consensus(real.daemon->kv),
+        consensus_read(node_kv_consensus(real.daemon->fleet->kv),
                        &(struct consensus_query){0}, slice_of_string("k"),
                        (struct slice){0}, 1000, on_read, NULL);
     }
@@ -488,7 +489,8 @@ static void dial_daemon(const struct fuzzed_protocol *p)
 
     /* The daemon refuses the protocols of lower levels than its cluster has. */
     if (p->raft_level > 0)
-        consensus_set_level(node_kv_consensus(real.daemon->kv), p->raft_level);
+        consensus_set_level(node_kv_consensus(real.daemon->fleet->kv),
+                            p->raft_level);
     REQUIRE(quic_bound(real.node->quic, &at, 1) == 1);
     REQUIRE_OK(quic_dial_fresh(member.quic, &real.node->key.id, &at, 1, p->alpn,
                                1000, on_dialled, NULL, NULL));

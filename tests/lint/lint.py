@@ -28,7 +28,7 @@ FLEET = KEYS | fleet("release", "hosts", "configurations", "rollout", "holds",
                      "import", "nbd", "access")
 API = {*NODE, "unpack", "delta", "server/origin", "server/http",
        "server/services", "server/logs", "server/forward", "server/uploads",
-       "server/findings", "server/daemon.h"}
+       "server/findings", "server/daemon.h", "server/fleet/modules.h"}
 DAEMON = {*NODE, "server/nat", "server/http", "server/services", "server/logs",
           "server/forward", "server/uploads", "server/findings", "server/api",
           "server/daemon.h"}
@@ -80,9 +80,11 @@ ARROWS: dict[str, set[str]] = {
         "release", "hosts", "configurations", "rollout")},
     "server/fleet/access": {*NODE, "server/http", *fleet("release")},
     "server/findings": {*NODE, *FLEET - fleet("import"), "server/http",
-                        "server/services", "server/logs", "server/daemon.h"},
+                        "server/services", "server/logs", "server/daemon.h",
+                        "server/fleet/modules.h"},
     "server/api": API | FLEET,
-    "server/fleet": {*NODE, *FLEET, "server/api", "server/daemon.h"},
+    "server/fleet/modules.h": set(),  # the struct that handlers read
+    "server/fleet": {*NODE, *FLEET, "server/fleet/modules.h"},
     "server": {*DAEMON, *FLEET, "server/fleet"},
     "lib": NODE,
     "cli/util": CLI,
@@ -99,8 +101,8 @@ CORE: list[tuple[str, set[str]]] = [
     (r"server/(check|signals)\.|server/daemon\.h", set()),
     (r"server/api/(docs|folders)/", set()),
     (r"server/api/status/metrics", {"server/fleet/hosts/hosts.h"}),
-    (r"server/daemon\.c", {"server/fleet/fleet.h", "server/fleet/hosts/hosts.h",
-                           "server/fleet/access/cluster_access.h"}),
+    (r"server/daemon\.c",
+     {"server/fleet/fleet.h", "server/fleet/hosts/hosts.h"}),
 ]
 FLEET_FOLDERS = ("server/fleet/", "p2p/images/", "p2p/raft/")
 

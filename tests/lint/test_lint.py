@@ -144,13 +144,30 @@ class Lint(unittest.TestCase):
             name = f"server/fleet/{header}"
             return {name: "#pragma once\n", path: f'#include "{name}"\n'}
 
-        for header in ("fleet.h", "hosts/hosts.h", "access/cluster_access.h"):
+        for header in ("fleet.h", "hosts/hosts.h"):
             self.passes(tree("server/daemon.c", header))
-        for header in ("replacement.h", "hosts/host.h", "kv/kv.h"):
+        for header in ("modules.h", "replacement.h", "hosts/host.h",
+                       "kv/kv.h", "access/cluster_access.h"):
             self.sees(tree("server/daemon.c", header),
                       "may not include the fleet")
         self.passes(tree("server/api/cluster/kv.c", "kv/kv.h"))
         self.sees(tree("server/api/cluster/kv.c", "fleet.h"), "may not include")
+
+    def test_the_fleet_knows_neither_the_daemon_nor_the_api(self):
+        for header in ("server/daemon.h", "server/api/long_poll.h"):
+            self.sees({header: "#pragma once\n",
+                       "server/fleet/fleet.c": f'#include "{header}"\n'},
+                      "server/fleet may not include")
+
+    def test_only_the_layers_above_the_fleet_see_its_modules(self):
+        def tree(path):
+            name = "server/fleet/modules.h"
+            return {name: "#pragma once\n", path: f'#include "{name}"\n'}
+
+        for folder in ("fleet", "findings", "api/images"):
+            self.passes(tree(f"server/{folder}/a.c"))
+        for folder in ("fleet/kv", "http", "api/docs"):
+            self.sees(tree(f"server/{folder}/a.c"), "may not include")
 
     def test_nested_layers_point_down(self):
         for layers in (["cli/util/a", "cli/client/a", "cli/cmd/mount/a",

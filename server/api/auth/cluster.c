@@ -13,6 +13,7 @@
 #include "server/daemon.h"
 #include "server/fleet/access/cluster_access.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -43,7 +44,7 @@ static bool check_standing(struct logins_job *j)
                                "cluster's users and tokens.";
     const struct node *n = j->job.node;
     const struct cluster_member *self =
-        n->cluster.now != NULL && j->job.daemon->access != NULL
+        n->cluster.now != NULL && j->job.daemon->fleet->access != NULL
             ? members_get(n->cluster.now->members, &n->key.id)
             : NULL;
 
@@ -74,7 +75,7 @@ static bool has_users(const struct credentials *s)
 static json_t *describe_member(struct daemon *d, const struct cluster_member *m)
 {
     struct access_report r;
-    bool is_known = cluster_access_find_report(d->access, &m->id, &r);
+    bool is_known = cluster_access_find_report(d->fleet->access, &m->id, &r);
     char at[ADDR_TEXT_SIZE] = "";
 
     if (is_known && member_can_sign(m) && r.remote.sa.sa_family != AF_UNSPEC)
@@ -82,7 +83,7 @@ static json_t *describe_member(struct daemon *d, const struct cluster_member *m)
     return json_pack(
         "{s:o, s:s, s:b, s:b, s:o, s:o, s:o}", "id", json_node_id(&m->id),
         "name", hosts_name(d->hosts, &m->id), "has_logins", member_can_sign(m),
-        "current", cluster_access_is_current(d->access, &m->id), "open",
+        "current", cluster_access_is_current(d->fleet->access, &m->id), "open",
         is_known ? json_boolean(!r.requires_login || r.trusts_local)
                  : json_null(),
         "url", *at != '\0' ? json_sprintf("https://%s", at) : json_null(),
@@ -91,7 +92,7 @@ static json_t *describe_member(struct daemon *d, const struct cluster_member *m)
 
 static json_t *describe_access(struct daemon *d)
 {
-    const struct credentials *s = cluster_access_set(d->access);
+    const struct credentials *s = cluster_access_set(d->fleet->access);
     json_t *nodes = json_array(), *urls = json_array();
     const struct cluster_member *m;
 
@@ -174,7 +175,7 @@ static bool should_put(struct logins_job *j, const struct credentials *s,
 
 static enum err change_set(struct logins_job *j, bool has_majority)
 {
-    struct cluster_access *k = j->job.daemon->access;
+    struct cluster_access *k = j->job.daemon->fleet->access;
     struct credentials *s = cluster_access_set(k);
     struct credential *value = &j->change.value;
     enum err e = ERR_OK;
@@ -213,7 +214,7 @@ static void make_change(bool has_majority, void *arg)
     if (e != ERR_OK || j->is_refused)
         job_finish(&j->job, e);
     else if (j->is_changed)
-        cluster_access_sync(j->job.daemon->access, report_result, j);
+        cluster_access_sync(j->job.daemon->fleet->access, report_result, j);
     else
         report_result(has_majority, j);
 }
@@ -225,7 +226,7 @@ static void run_access_job(void *arg)
     job_clear_timeout(&j->job);
     if (check_standing(j))
         cluster_access_sync(
-            j->job.daemon->access,
+            j->job.daemon->fleet->access,
             j->change.action == ACCESS_READ ? report_result : make_change, j);
     else
         job_finish(&j->job, ERR_REFUSED);

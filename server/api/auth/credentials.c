@@ -14,6 +14,7 @@
 #include "server/fleet/access/cluster_access.h"
 #include "server/fleet/access/inventory.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -154,7 +155,7 @@ static enum absence absence_of(enum err e)
 
 static void sync_for_change(struct inventory_job *j, cluster_access_fn *next)
 {
-    struct cluster_access *k = j->job.daemon->access;
+    struct cluster_access *k = j->job.daemon->fleet->access;
 
     if (k != NULL && j->request.action != INVENTORY_LIST)
         cluster_access_sync(k, next, j);
@@ -194,8 +195,8 @@ static void query_member(struct inventory_job *j,
     } else if (j->request.action == INVENTORY_RENEW && !x->has_majority) {
         note_absence(j, m, ABSENT_NO_MAJORITY);
     } else {
-        e = cluster_access_request(j->job.daemon->access, &m->id, &j->request,
-                                   on_inventory, j);
+        e = cluster_access_request(j->job.daemon->fleet->access, &m->id,
+                                   &j->request, on_inventory, j);
         if (e == ERR_OK)
             j->pending++;
         else
@@ -214,9 +215,9 @@ static void apply_request(bool has_majority, void *arg)
     if (job_finish_early(&j->job, ERR_OK))
         return;
     /* Local access without a login does not extend to other nodes. */
-    if (j->job.caller.kind != CALLER_HERE && d->access != NULL &&
-        cluster_access_has_logins(d->access))
-        x.set = cluster_access_set(d->access);
+    if (j->job.caller.kind != CALLER_HERE && d->fleet->access != NULL &&
+        cluster_access_has_logins(d->fleet->access))
+        x.set = cluster_access_set(d->fleet->access);
     e = caller_is_valid(d->api, &j->listen, &j->job.caller)
             ? inventory_apply(&x, &j->request, &j->items)
             : ERR_AUTH;
@@ -224,7 +225,7 @@ static void apply_request(bool has_majority, void *arg)
         return;
     /* A full disk must not keep a revocation from the other members. */
     if (x.set != NULL && j->request.action != INVENTORY_LIST &&
-        cluster_access_commit(d->access) != ERR_OK)
+        cluster_access_commit(d->fleet->access) != ERR_OK)
         for (size_t i = 0; i < j->items.len; i++)
             if (j->items.at[i].token.is_cluster)
                 j->items.at[i].obstacle = INVENTORY_NOT_SAVED;

@@ -10,6 +10,7 @@
 #include "server/api/routes.h"
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/holds/holds.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/remove.h"
@@ -59,7 +60,7 @@ static void delete_unless_last(enum err e, void *arg)
     if (e == ERR_CLOSED || !job_is_open(&del->job))
         job_finish(&del->job, ERR_CLOSED);
     else
-        copies_delete_blob(del->job.daemon->copies, &del->hash,
+        copies_delete_blob(del->job.daemon->fleet->copies, &del->hash,
                            del->only_name[0] != '\0' ? &del->naming : NULL,
                            on_force_deleted, del);
 }
@@ -79,7 +80,7 @@ static void delete_if_allowed(struct blob_delete_job *del,
             e = ERR_ACCESS;
     }
     if (e == ERR_OK)
-        catalogue_sync(del->job.daemon->images, delete_unless_last, del);
+        catalogue_sync(del->job.daemon->fleet->images, delete_unless_last, del);
     else
         job_finish(&del->job, e);
 }
@@ -123,9 +124,10 @@ static void on_deleted(enum err e, void *arg)
     const struct daemon *d = del->job.daemon;
 
     if (e == ERR_CONFLICT && job_is_open(&del->job) &&
-        !copies_find_replica(d->copies, &del->hash, del->image) &&
-        d->holds != NULL)
-        holds_list(d->holds, &del->hash, false, NULL, choose_obstacle, del);
+        !copies_find_replica(d->fleet->copies, &del->hash, del->image) &&
+        d->fleet->holds != NULL)
+        holds_list(d->fleet->holds, &del->hash, false, NULL, choose_obstacle,
+                   del);
     else
         job_finish(&del->job, e);
 }
@@ -138,7 +140,7 @@ static bool is_user_tag(const char *tag)
 /* A base has its hold before it has its tag. */
 static bool has_blocking_hold(const struct blob_delete_job *del)
 {
-    const struct holds *h = del->job.daemon->holds;
+    const struct holds *h = del->job.daemon->fleet->holds;
 
     return h != NULL &&
            holds_query(h, &(struct hold_query){.hash = &del->hash}) & BLOCKS_RM;

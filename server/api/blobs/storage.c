@@ -7,6 +7,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/fleet/holds/holds.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/uploads/resumable.h"
@@ -56,7 +57,7 @@ static void usage_found(enum err e, const struct store_usage *u, void *arg)
     if (job_finish_early(&s->job, e))
         return;
     s->usage = *u;
-    holds_measure_cache(s->job.daemon->holds, finish_storage, s);
+    holds_measure_cache(s->job.daemon->fleet->holds, finish_storage, s);
 }
 
 static void storage_run(void *arg)
@@ -121,7 +122,7 @@ static void prune_run(void *arg)
 {
     struct prune_job *prune = arg;
 
-    catalogue_sync(prune->job.daemon->images, start_prune, prune);
+    catalogue_sync(prune->job.daemon->fleet->images, start_prune, prune);
 }
 
 static void prune_release(void *arg)

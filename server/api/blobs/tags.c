@@ -7,6 +7,7 @@
 #include "images/copies.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/named/hold_kinds.h"
@@ -101,7 +102,8 @@ static void delete_if_unlisted(enum err e, void *arg)
 {
     struct tag_job *del = arg;
 
-    if (e == ERR_OK && copies_needs_tag(del->job.daemon->copies, del->tag.name))
+    if (e == ERR_OK &&
+        copies_needs_tag(del->job.daemon->fleet->copies, del->tag.name))
         e = ERR_CONFLICT;
     if (e == ERR_OK)
         delete_run(del);
@@ -114,7 +116,7 @@ static void delete_replica_run(void *arg)
     struct tag_job *del = arg;
 
     if (job_may(&del->job, ACL_WRITE, ACL_IMAGE))
-        catalogue_sync(del->job.daemon->images, delete_if_unlisted, del);
+        catalogue_sync(del->job.daemon->fleet->images, delete_if_unlisted, del);
     else
         job_finish(&del->job, ERR_ACCESS);
 }

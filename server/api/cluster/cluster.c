@@ -19,6 +19,7 @@
 #include "server/findings/member_status.h"
 #include "server/fleet/holds/loss.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -142,7 +143,7 @@ static void join_run(void *arg)
     struct cluster_job *job = arg;
 
     if (job->returns_report)
-        catalogue_sync(job->job.daemon->images, join_with_report, job);
+        catalogue_sync(job->job.daemon->fleet->images, join_with_report, job);
     else
         cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
 }
@@ -174,7 +175,7 @@ static void report_loss(struct cluster_job *job, job_fn *depart)
     if (n->cluster.now == NULL || !node_is_member(n, &job->id))
         depart(job); /* it finds the error */
     else
-        loss_report(job->job.daemon->holds, &job->id,
+        loss_report(job->job.daemon->fleet->holds, &job->id,
                     job->needs_drain ? LOSS_CONFIRM : LOSS_AS_KNOWN,
                     on_loss_report, job);
 }
@@ -214,8 +215,8 @@ static void begin_leaving(void *arg)
     if (job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n))
         e = node_access_set(n, ACCESS_CLOSED, NULL, 0);
     if (e == ERR_OK)
-        consensus_leave(node_kv_consensus(job->job.daemon->kv), &n->key.id,
-                        leave_now, job);
+        consensus_leave(node_kv_consensus(job->job.daemon->fleet->kv),
+                        &n->key.id, leave_now, job);
     else
         job_finish(&job->job, e);
 }
@@ -337,7 +338,7 @@ static void begin_removal(void *arg)
 {
     struct cluster_job *job = arg;
 
-    consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
+    consensus_leave(node_kv_consensus(job->job.daemon->fleet->kv), &job->id,
                     remove_now, job);
 }
 
@@ -369,7 +370,7 @@ static void begin_demotion(void *arg)
 {
     struct cluster_job *job = arg;
 
-    consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
+    consensus_leave(node_kv_consensus(job->job.daemon->fleet->kv), &job->id,
                     demote_now, job);
 }
 
@@ -482,7 +483,7 @@ static enum err view_keys(struct cluster_view_job *view)
 {
     struct consensus_info *k = &view->keys;
 
-    consensus_get_info(node_kv_consensus(view->job.daemon->kv), k);
+    consensus_get_info(node_kv_consensus(view->job.daemon->fleet->kv), k);
     view->voters = calloc(k->servers_len + 1, sizeof *view->voters);
     if (view->voters == NULL)
         return ERR_NOMEM;

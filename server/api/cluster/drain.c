@@ -10,6 +10,7 @@
 #include "server/daemon.h"
 #include "server/fleet/holds/loss.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -171,14 +172,15 @@ static void read_drain(enum err e, void *arg)
         return;
     }
     job_clear_timeout(&d->job);
-    loss_report(d->job.daemon->holds, &d->node, LOSS_CONFIRM, on_report, d);
+    loss_report(d->job.daemon->fleet->holds, &d->node, LOSS_CONFIRM, on_report,
+                d);
 }
 
 /* Without a member list, the nodes of the catalogue count as members too, because a node that is
  * offline cannot prove that it knows the secret. */
 static bool is_known(const struct drain_job *d, const struct node_id *id)
 {
-    struct survey *s = copies_survey(d->job.daemon->copies);
+    struct survey *s = copies_survey(d->job.daemon->fleet->copies);
 
     survey_nodes(s);
     return node_is_member(d->job.node, id) ||
@@ -202,7 +204,7 @@ static const char *drain_etag(bool is_draining)
 
 static void change_drain(struct drain_job *d)
 {
-    struct survey *s = copies_survey(d->job.daemon->copies);
+    struct survey *s = copies_survey(d->job.daemon->fleet->copies);
 
     if (job_check(&d->job, drain_etag(survey_is_draining(s, &d->node))))
         drain_set(s, &d->node, d->is_start, read_drain, d);
@@ -232,9 +234,9 @@ static void run_drain(void *arg)
     snprintf(d->name, sizeof d->name, "%s",
              hosts_name(d->job.daemon->hosts, &d->node));
     if (d->is_change)
-        catalogue_take_turn(d->job.daemon->images, on_synced, d);
+        catalogue_take_turn(d->job.daemon->fleet->images, on_synced, d);
     else
-        catalogue_sync(d->job.daemon->images, on_synced, d);
+        catalogue_sync(d->job.daemon->fleet->images, on_synced, d);
 }
 
 static void release_drain(void *arg)

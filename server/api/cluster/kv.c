@@ -20,6 +20,7 @@
 #include "server/fleet/configurations/record.h"
 #include "server/fleet/import/import_lock.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -71,7 +72,7 @@ static void describe_full(struct http_job *job, bool is_own)
     struct kv_quota q;
     bool lacks_keys, lacks_bytes;
 
-    consensus_get_info(node_kv_consensus(job->daemon->kv), &info);
+    consensus_get_info(node_kv_consensus(job->daemon->fleet->kv), &info);
     q = is_own ? info.own : info.user;
     lacks_keys = q.keys + KV_TXN_OPS_MAX > q.max_keys;
     lacks_bytes = q.bytes + KV_TXN_BYTES_MAX > q.max_bytes;
@@ -93,13 +94,13 @@ static void describe_unconfirmed(struct http_job *job, enum err e)
 {
     struct consensus_info info;
 
-    consensus_get_info(node_kv_consensus(job->daemon->kv), &info);
+    consensus_get_info(node_kv_consensus(job->daemon->fleet->kv), &info);
     if (info.write == ERR_NO_SPACE && info.has_leader)
         err_set(&job->em,
                 "The cluster cannot confirm the request, because too many "
                 "voters have a full disk. Run `firn doctor` on each voter, and "
                 "free some space.");
-    else if (e == ERR_TIMEOUT && node_kv_is_leader(job->daemon->kv))
+    else if (e == ERR_TIMEOUT && node_kv_is_leader(job->daemon->fleet->kv))
         err_set(&job->em, "the voters have not stored the Raft log's latest "
                           "entry; their disks may be full or too slow");
     else
@@ -122,8 +123,8 @@ void kv_find_receipt(struct http_job *job, struct kv_receipt *r,
     if (otherwise == ERR_CLOSED || !job_is_open(job))
         done(ERR_CLOSED, job);
     else
-        receipt_find(node_kv_consensus(job->daemon->kv), r, otherwise, done,
-                     job);
+        receipt_find(node_kv_consensus(job->daemon->fleet->kv), r, otherwise,
+                     done, job);
 }
 
 /* A Raft command compares only one revision, so begin with the first that the request names.
@@ -154,7 +155,7 @@ static void on_kv_done(enum err e, const struct consensus_result *r,
                         revision_etag(r->key_revision, etag))) {
         job->command.condition = r->key_revision != 0 ? KV_REVISION : KV_ABSENT;
         job->command.revision = r->key_revision;
-        consensus_write(node_kv_consensus(daemon->kv), &job->command,
+        consensus_write(node_kv_consensus(daemon->fleet->kv), &job->command,
                         KV_WRITE_MS, on_kv_done, job);
         return;
     }
@@ -170,7 +171,7 @@ static void on_kv_done(enum err e, const struct consensus_result *r,
 static void kv_run(void *arg)
 {
     struct kv_job *job = arg;
-    struct consensus *c = node_kv_consensus(job->job.daemon->kv);
+    struct consensus *c = node_kv_consensus(job->job.daemon->fleet->kv);
 
     buf_init(&job->entries, SIZE_MAX);
     if (job->is_write) {
@@ -576,7 +577,7 @@ static bool has_cluster(const struct daemon *daemon)
 {
     struct consensus_info info;
 
-    consensus_get_info(node_kv_consensus(daemon->kv), &info);
+    consensus_get_info(node_kv_consensus(daemon->fleet->kv), &info);
     return info.state != CONSENSUS_NONE;
 }
 
@@ -608,7 +609,7 @@ struct kv_changes_job {
 /* False: there are no new changes. */
 static bool gather_changes(struct kv_changes_job *job)
 {
-    const struct node_kv *kv = job->job.daemon->kv;
+    const struct node_kv *kv = job->job.daemon->fleet->kv;
     size_t bytes = 0;
     const struct kv_change *c;
 
@@ -646,7 +647,7 @@ static void on_change(struct kv_watcher *w)
 static bool has_lost_position(struct long_poll *p)
 {
     struct kv_changes_job *job = LIST_ENTRY(p, struct kv_changes_job, poll);
-    struct node_kv *kv = job->job.daemon->kv;
+    struct node_kv *kv = job->job.daemon->fleet->kv;
 
     job->is_lost = node_kv_is_unknown_revision(kv, job->next, &job->check);
     if (job->is_lost)
@@ -670,7 +671,7 @@ static void changes_run(void *arg)
     if (gather_changes(job))
         job_finish(&job->job, ERR_OK);
     else if (long_poll_start(&job->poll, &job->job))
-        node_kv_watch(job->job.daemon->kv, &job->watcher);
+        node_kv_watch(job->job.daemon->fleet->kv, &job->watcher);
 }
 
 static void changes_release(void *arg)
@@ -715,7 +716,7 @@ static bool send_change(struct key_stream *s, const struct kv_change *c)
 static void send_changes(struct kv_watcher *w)
 {
     struct key_stream *s = LIST_ENTRY(w, struct key_stream, watcher);
-    struct node_kv *kv = s->daemon->kv;
+    struct node_kv *kv = s->daemon->fleet->kv;
     size_t sent = 0;
     bool is_lost;
     const struct kv_change *c = node_kv_after(kv, s->since, &is_lost);
@@ -772,10 +773,10 @@ static void join_keys(struct event_sink *sink, const struct event_since *since)
         events_end(s->daemon->events, sink);
         return;
     }
-    s->since =
-        since->is_given ? since->number : node_kv_revision(s->daemon->kv);
+    s->since = since->is_given ? since->number
+                               : node_kv_revision(s->daemon->fleet->kv);
     s->watcher.fn = send_changes;
-    node_kv_watch(s->daemon->kv, &s->watcher);
+    node_kv_watch(s->daemon->fleet->kv, &s->watcher);
     send_changes(&s->watcher);
 }
 
@@ -792,7 +793,7 @@ static uint64_t newest_revision(const struct event_sink *sink)
 {
     const struct key_stream *s = sink->source_arg;
 
-    return node_kv_revision(s->daemon->kv);
+    return node_kv_revision(s->daemon->fleet->kv);
 }
 
 static const struct event_source keys_source = {

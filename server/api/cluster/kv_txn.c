@@ -13,6 +13,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -56,7 +57,7 @@ static void on_txn_done(enum err e, const struct consensus_result *r,
 static void txn_run(void *arg)
 {
     struct txn_job *job = arg;
-    struct consensus *c = node_kv_consensus(job->job.daemon->kv);
+    struct consensus *c = node_kv_consensus(job->job.daemon->fleet->kv);
     struct kv_command command = {.kind = KV_TXN,
                                  .value = {job->encoded.ptr, job->encoded.len}};
 

@@ -11,6 +11,7 @@
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/edit.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -96,7 +97,7 @@ static void labels_run(void *arg)
     else if (!node_is_member(d->node, &j->id))
         job_finish(&j->job, ERR_NOT_FOUND);
     else
-        kv_edit_start(&j->edit, node_kv_consensus(d->kv));
+        kv_edit_start(&j->edit, node_kv_consensus(d->fleet->kv));
 }
 
 static void labels_release(void *arg)

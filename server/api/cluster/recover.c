@@ -11,6 +11,7 @@
 #include "server/daemon.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -147,7 +148,7 @@ static void report_losses(struct recover_job *j,
         struct loss_candidate *x = &j->candidates[i];
 
         x->is_lost = x->revision > r->usable.revision;
-        consensus_read(node_kv_consensus(j->job.daemon->kv),
+        consensus_read(node_kv_consensus(j->job.daemon->fleet->kv),
                        &(struct consensus_query){.is_strong = true},
                        slice_of_string(x->key), slice_of_string(""), READ_MS,
                        on_candidate_read, x);
@@ -191,8 +192,8 @@ static void recover_run(void *arg)
         cluster_check_permanent(r->job.node, "recover the keys", &r->job.em);
 
     if (e == ERR_OK)
-        consensus_recover(node_kv_consensus(r->job.daemon->kv), r->is_forced,
-                          on_recovered, r);
+        consensus_recover(node_kv_consensus(r->job.daemon->fleet->kv),
+                          r->is_forced, on_recovered, r);
     else
         job_finish(&r->job, e);
 }

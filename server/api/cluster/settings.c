@@ -13,6 +13,7 @@
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/kv/settings.h"
 #include "server/fleet/kv/shared_settings.h"
+#include "server/fleet/modules.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -146,7 +147,7 @@ static void config_run(void *arg)
 {
     struct config_job *job = arg;
     const struct node *n = job->job.node;
-    const struct node_settings *settings = job->job.daemon->settings;
+    const struct node_settings *settings = job->job.daemon->fleet->settings;
     struct config now = *node_settings_now(settings);
     struct saved_limits limits;
     char where[PATH_MAX + 16];
@@ -205,7 +206,7 @@ static void read_list(struct shared_job *job, bool is_strong)
     const struct consensus_query q = {
         .is_strong = is_strong, .is_list = true, .limit = LIST_MAX};
 
-    consensus_read(node_kv_consensus(job->job.daemon->kv), &q,
+    consensus_read(node_kv_consensus(job->job.daemon->fleet->kv), &q,
                    slice_of_string(LIST_PREFIX), (struct slice){0},
                    job->may_be_stale ? STALE_AFTER_MS : WRITE_MS, on_list, job);
 }
@@ -240,7 +241,7 @@ static void read_latest(struct shared_job *job)
 {
     struct consensus_info info;
 
-    consensus_get_info(node_kv_consensus(job->job.daemon->kv), &info);
+    consensus_get_info(node_kv_consensus(job->job.daemon->fleet->kv), &info);
     job->may_be_stale = info.has_leader;
     read_list(job, info.has_leader);
 }
@@ -340,8 +341,8 @@ static void write_key(struct change_job *job, enum kv_kind kind,
         command.condition = KV_REVISION;
         command.revision = e.revision;
     }
-    consensus_write(node_kv_consensus(job->list.job.daemon->kv), &command,
-                    WRITE_MS, on_written, job);
+    consensus_write(node_kv_consensus(job->list.job.daemon->fleet->kv),
+                    &command, WRITE_MS, on_written, job);
 }
 
 /* The change has succeeded, even if its new ETag cannot be read. */

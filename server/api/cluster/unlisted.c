@@ -8,6 +8,7 @@
 #include "images/copies.h"
 #include "server/api/images/images.h"
 #include "server/daemon.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "store/named/hold_kinds.h"
 
@@ -27,13 +28,13 @@ enum err unlisted_prepare(struct unlisted_images *u, struct http_job *job)
     const struct image *im;
 
     u->job = job;
-    for (size_t it = 0; (im = catalogue_next(d->images, &it)) != NULL;) {
+    for (size_t it = 0; (im = catalogue_next(d->fleet->images, &it)) != NULL;) {
         struct store_tag tag =
             hold_make_tag(HOLD_IMAGE, im->name, im->version, 0);
         struct former_image *f;
 
-        if (!copies_needs_tag(d->copies, tag.name) ||
-            !copies_find_replica(d->copies, &im->hash, ref))
+        if (!copies_needs_tag(d->fleet->copies, tag.name) ||
+            !copies_find_replica(d->fleet->copies, &im->hash, ref))
             continue;
         if (ARRAY_GROW(u->at, u->len, u->cap) != ERR_OK)
             return ERR_NOMEM;
@@ -76,7 +77,7 @@ static json_t *json_unlisted(struct catalogue *c, const struct former_image *f)
 static bool has_catalogue(struct long_poll *p)
 {
     struct catalogue *c =
-        LIST_ENTRY(p, struct unlisted_images, poll)->job->daemon->images;
+        LIST_ENTRY(p, struct unlisted_images, poll)->job->daemon->fleet->images;
 
     return catalogue_is_read(c) && catalogue_has_caught_up(c);
 }
@@ -84,7 +85,7 @@ static bool has_catalogue(struct long_poll *p)
 static void list_unlisted(struct long_poll *p)
 {
     struct unlisted_images *u = LIST_ENTRY(p, struct unlisted_images, poll);
-    struct catalogue *c = u->job->daemon->images;
+    struct catalogue *c = u->job->daemon->fleet->images;
 
     u->items = json_array();
     for (size_t i = 0; i < u->len; i++) {

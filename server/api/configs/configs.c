@@ -15,6 +15,7 @@
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -58,7 +59,7 @@ enum err config_copy_fault(const struct daemon *d)
 {
     struct consensus_info info;
 
-    consensus_get_info(node_kv_consensus(d->kv), &info);
+    consensus_get_info(node_kv_consensus(d->fleet->kv), &info);
     return info.state == CONSENSUS_NONE ? ERR_UNSUPPORTED
            : info.has_leader            ? ERR_OK
                                         : ERR_UNREACHABLE;
@@ -67,7 +68,7 @@ enum err config_copy_fault(const struct daemon *d)
 static struct config_refusal find_refusal(const struct configuration_job *j)
 {
     const struct configuration *c =
-        configs_find(j->job.daemon->configs, j->name);
+        configs_find(j->job.daemon->fleet->configs, j->name);
 
     return c != NULL ? c->refusal : (struct config_refusal){0};
 }
@@ -81,13 +82,13 @@ static bool confirm_absence(struct configuration_job *j, enum err e,
 
     if (e != ERR_AGAIN || !job_is_open(&j->job) ||
         (j->revision == 0 && find_refusal(j).revision != 0) ||
-        configs_find_revision(d->configs, j->name, j->revision) != NULL)
+        configs_find_revision(d->fleet->configs, j->name, j->revision) != NULL)
         return false;
     /* A node that has just joined or started has no leader yet, so the read waits for one. */
     if (config_copy_fault(d) == ERR_UNSUPPORTED)
         done(ERR_UNSUPPORTED, j);
     else
-        configs_refresh(d->configs, j->name, false, done, j);
+        configs_refresh(d->fleet->configs, j->name, false, done, j);
     return true;
 }
 
@@ -96,8 +97,8 @@ static void on_refreshed(enum err e, void *arg)
     struct configuration_job *j = arg;
     bool is_usable = (e == ERR_OK || e == ERR_AGAIN) && job_is_open(&j->job);
     const struct config_revision *r =
-        is_usable ? configs_find_revision(j->job.daemon->configs, j->name,
-                                          j->revision)
+        is_usable ? configs_find_revision(j->job.daemon->fleet->configs,
+                                          j->name, j->revision)
                   : NULL;
 
     if (is_usable) {
@@ -115,7 +116,7 @@ static void on_refreshed(enum err e, void *arg)
 /* A numbered revision never changes, so the leader is needed only if this node lacks it. */
 void config_job_find(struct configuration_job *j, config_found_fn *then)
 {
-    struct configs *k = j->job.daemon->configs;
+    struct configs *k = j->job.daemon->fleet->configs;
 
     j->found = then;
     if (j->revision != 0 &&
@@ -163,7 +164,7 @@ static void end_tally(enum err e, void *arg)
 void config_job_tally(struct configuration_job *j, configs_done_fn *then)
 {
     const struct configuration *c =
-        configs_find(j->job.daemon->configs, j->name);
+        configs_find(j->job.daemon->fleet->configs, j->name);
 
     j->tally.revision = c != NULL && c->stored.len > 0 ? c->stored.last : 0;
     j->tallied = then;
@@ -171,7 +172,7 @@ void config_job_tally(struct configuration_job *j, configs_done_fn *then)
                                         .visit = count_report,
                                         .done = end_tally,
                                         .arg = j};
-    config_followers_walk(j->job.daemon->config_followers, j->name,
+    config_followers_walk(j->job.daemon->fleet->config_followers, j->name,
                           &j->reports);
 }
 
@@ -343,7 +344,7 @@ json_t *json_configuration_at(struct daemon *d, const struct configuration *c,
                               const struct config_revision *r)
 {
     struct config_replica_count count =
-        config_replicas_count(d->config_replicas, c, &r->hash);
+        config_replicas_count(d->fleet->config_replicas, c, &r->hash);
 
     json_t *object =
         json_merge(json_pack("{s:s}", "name", c->name), json_delivery(d, c));
@@ -385,9 +386,9 @@ static bool has_news(struct long_poll *p)
 {
     struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
     const struct config_revision *r = configs_find_revision(
-        get->config.job.daemon->configs, get->config.name, 0);
+        get->config.job.daemon->fleet->configs, get->config.name, 0);
     const struct configuration *c =
-        configs_find(get->config.job.daemon->configs, get->config.name);
+        configs_find(get->config.job.daemon->fleet->configs, get->config.name);
     struct config_refusal refusal = find_refusal(&get->config);
 
     if (refusal.revision != get->refused ||
@@ -419,32 +420,34 @@ static bool note_presence(struct long_poll *p)
 {
     struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
 
-    config_followers_note_presence(get->config.job.daemon->config_followers,
-                                   get->config.name, get->presence);
+    config_followers_note_presence(
+        get->config.job.daemon->fleet->config_followers, get->config.name,
+        get->presence);
     return false;
 }
 
 static json_t *json_for_follower(const struct current_job *get,
                                  const struct configuration *c)
 {
-    return json_pack(
-        "{s:b, s:s, s:o, s:o, s:o}", "confirmed", (int)get->is_confirmed,
-        "instance",
-        config_followers_instance(get->config.job.daemon->config_followers),
-        "fallbacks", json_fallbacks(c), "epoch", json_u64(c->epoch), "sequence",
-        json_u64(c->key_revision));
+    return json_pack("{s:b, s:s, s:o, s:o, s:o}", "confirmed",
+                     (int)get->is_confirmed, "instance",
+                     config_followers_instance(
+                         get->config.job.daemon->fleet->config_followers),
+                     "fallbacks", json_fallbacks(c), "epoch",
+                     json_u64(c->epoch), "sequence", json_u64(c->key_revision));
 }
 
 static void take_current(struct long_poll *p)
 {
     struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
     struct daemon *d = get->config.job.daemon;
-    const struct configuration *c = configs_find(d->configs, get->config.name);
+    const struct configuration *c =
+        configs_find(d->fleet->configs, get->config.name);
 
     if (!job_is_open(&get->config.job))
         return;
     if (c != NULL && configuration_current(c) != NULL) {
-        config_replicas_survey(d->config_replicas);
+        config_replicas_survey(d->fleet->config_replicas);
         get->current = c->record.last;
         get->config.result =
             json_merge(json_configuration(d, c), json_for_follower(get, c));
@@ -483,8 +486,8 @@ static void get_run(void *arg)
     if (get->poll.wait_ms > 0)
         start_poll(ERR_AGAIN, get);
     else
-        configs_refresh(get->config.job.daemon->configs, get->config.name, true,
-                        start_poll, get);
+        configs_refresh(get->config.job.daemon->fleet->configs,
+                        get->config.name, true, start_poll, get);
 }
 
 static void get_answered(struct call *c)
@@ -557,7 +560,7 @@ static void list_revisions(enum err e, void *arg)
         config_job_finish(j, e);
         return;
     }
-    record = &configs_find(j->job.daemon->configs, j->name)->record;
+    record = &configs_find(j->job.daemon->fleet->configs, j->name)->record;
     j->result = json_array();
     for (size_t i = 0; i < record->len; i++) {
         struct config_revision r = record->at[i];

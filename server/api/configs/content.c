@@ -10,6 +10,7 @@
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/fleet/configurations/replicas.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -55,7 +56,8 @@ static void on_found(struct configuration_job *job,
     if (!j->fetches) {
         job_finish(&job->job, ERR_OK);
     } else if (long_poll_start(&j->poll, &job->job)) {
-        config_fetch(d->config_replicas, job->name, &r->hash, &j->waiter);
+        config_fetch(d->fleet->config_replicas, job->name, &r->hash,
+                     &j->waiter);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/kv/walk.h"
+#include "server/fleet/modules.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -54,7 +55,7 @@ static void finish_walk(struct kv_walk *w, enum err e)
 static void start_walk(struct followers_job *j, const struct node_id *node)
 {
     config_report_key(j->config.name, node, NULL, j->walk.prefix);
-    kv_walk_start(&j->walk, node_kv_consensus(j->config.job.daemon->kv));
+    kv_walk_start(&j->walk, node_kv_consensus(j->config.job.daemon->fleet->kv));
 }
 
 /* ---- reading --------------------------------------------------------------*/
@@ -86,7 +87,7 @@ static void add_follower(const struct config_key *key,
 
     if (!job_is_open(&j->job))
         return;
-    c = configs_find(j->job.daemon->configs, key->name);
+    c = configs_find(j->job.daemon->fleet->configs, key->name);
     j->result = json_push(
         j->result,
         json_merge(
@@ -109,7 +110,7 @@ static void list_followers(struct configuration_job *job,
 {
     struct followers_job *j = (struct followers_job *)job;
     const struct configuration *c =
-        configs_find(job->job.daemon->configs, job->name);
+        configs_find(job->job.daemon->fleet->configs, job->name);
 
     j->current = c->stored.current > 0 ? current->number
                                        : configuration_goal(c, NULL).revision;
@@ -118,7 +119,7 @@ static void list_followers(struct configuration_job *job,
                                           .visit = add_follower,
                                           .done = finish_reading,
                                           .arg = j};
-    config_followers_walk(job->job.daemon->config_followers, job->name,
+    config_followers_walk(job->job.daemon->fleet->config_followers, job->name,
                           &j->followers);
 }
 
@@ -164,7 +165,7 @@ static void count_follower(const struct config_key *key,
     json_t *counts;
 
     if (!job_is_open(&j->job) ||
-        (c = configs_find(j->job.daemon->configs, key->name)) == NULL)
+        (c = configs_find(j->job.daemon->fleet->configs, key->name)) == NULL)
         return;
     counts =
         json_object_get(json_object_get(j->result, key->name), "followers");
@@ -181,8 +182,8 @@ static void list_copy(struct followers_job *j)
     const struct configuration *c;
 
     j->config.result = json_object();
-    config_replicas_survey(d->config_replicas);
-    for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
+    config_replicas_survey(d->fleet->config_replicas);
+    for (size_t it = 0; (c = configs_next(d->fleet->configs, &it)) != NULL;)
         if (configuration_current(c) != NULL)
             j->config.result = json_put(
                 j->config.result, c->name,
@@ -193,7 +194,7 @@ static void list_copy(struct followers_job *j)
     j->followers = (struct follower_walk){
         .visit = count_follower, .done = finish_reading, .arg = j};
     if (json_object_size(j->config.result) > 0)
-        config_followers_walk(d->config_followers, NULL, &j->followers);
+        config_followers_walk(d->fleet->config_followers, NULL, &j->followers);
     else
         job_finish(&j->config.job, ERR_OK);
 }
@@ -203,7 +204,7 @@ static bool copy_key(struct kv_walk *w, const struct kv_entry *entry)
     struct http_job *job = &job_of(w)->config.job;
 
     if (job_is_open(job))
-        configs_take_key(job->daemon->configs, entry);
+        configs_take_key(job->daemon->fleet->configs, entry);
     return true;
 }
 
@@ -232,7 +233,7 @@ static void list_run(void *arg)
     struct followers_job *j = arg;
     struct daemon *d = j->config.job.daemon;
 
-    if (j->allows_stale || has_configuration(d->configs) ||
+    if (j->allows_stale || has_configuration(d->fleet->configs) ||
         config_copy_fault(d) == ERR_UNSUPPORTED) {
         list_copy(j);
         return;
@@ -241,7 +242,7 @@ static void list_run(void *arg)
                                .source = KV_WALK_LEADER,
                                .visit = copy_key,
                                .done = on_keys_copied};
-    kv_walk_start(&j->walk, node_kv_consensus(d->kv));
+    kv_walk_start(&j->walk, node_kv_consensus(d->fleet->kv));
 }
 
 static void list_answered(struct call *c)
@@ -276,7 +277,8 @@ static bool is_short_of_space(const struct followers_job *j)
 {
     struct consensus_info info;
 
-    consensus_get_info(node_kv_consensus(j->config.job.daemon->kv), &info);
+    consensus_get_info(node_kv_consensus(j->config.job.daemon->fleet->kv),
+                       &info);
     return info.has_usage && (info.own.keys >= KV_RESERVE_KEYS / 4 * 3 ||
                               info.own.bytes >= KV_RESERVE_BYTES / 4 * 3);
 }
@@ -301,7 +303,7 @@ static bool compare_report(struct kv_walk *w, const struct kv_entry *entry)
         strcmp(old.path, j->report.path) == 0) {
         j->is_known = true;
         j->is_repeated = !config_followers_must_store(
-            j->config.job.daemon->config_followers, &j->report, &old);
+            j->config.job.daemon->fleet->config_followers, &j->report, &old);
         /* A newer revision clears the previous failure before the follower applies anything. */
         j->report.is_quiet =
             j->report.is_stopped ||
@@ -321,7 +323,7 @@ static void record_failure(const struct followers_job *j)
     const struct config_report *r = &j->report;
     int len = (int)strcspn(r->error, "\n");
 
-    d->config_failures++;
+    d->fleet->config_failures++;
     log_warn(LOG_NODE,
              "the follower of %s on %s failed to apply revision %" PRIu64
              "%s%.*s",
@@ -380,7 +382,7 @@ static void check_report(struct configuration_job *job,
 {
     struct followers_job *j = (struct followers_job *)job;
     const struct configuration *c =
-        configs_find(job->job.daemon->configs, job->name);
+        configs_find(job->job.daemon->fleet->configs, job->name);
     uint64_t last = max_u64(max_u64(current->number, c->record.last),
                             job->refusal.revision);
 
@@ -405,8 +407,9 @@ static void report_run(void *arg)
 {
     struct followers_job *j = arg;
 
-    j->is_repeated = !config_followers_take(
-        j->config.job.daemon->config_followers, j->config.name, &j->report);
+    j->is_repeated =
+        !config_followers_take(j->config.job.daemon->fleet->config_followers,
+                               j->config.name, &j->report);
     if (j->is_repeated)
         job_finish(&j->config.job, ERR_OK);
     else
@@ -550,7 +553,7 @@ static void on_forgotten(struct kv_walk *w, enum err e)
     memcpy(j->change.name, j->config.name, sizeof j->change.name);
     j->change.edit = skip_forgotten;
     j->change.done = on_skipped;
-    configs_change(j->config.job.daemon->configs, &j->change);
+    configs_change(j->config.job.daemon->fleet->configs, &j->change);
 }
 
 static void forget_run(void *arg)

@@ -31,6 +31,7 @@
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/configurations/verify.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/config_status.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -83,7 +84,7 @@ static const struct configuration *find_served(const struct revision_job *j)
 {
     static const struct configuration absent;
     const struct configuration *c =
-        configs_find(j->config.job.daemon->configs, j->config.name);
+        configs_find(j->config.job.daemon->fleet->configs, j->config.name);
 
     return c != NULL ? c : &absent;
 }
@@ -108,13 +109,14 @@ static bool replaces_lost(const struct revision_job *j,
                           const struct config_revision *current)
 {
     struct daemon *d = j->config.job.daemon;
-    const struct configuration *c = configs_find(d->configs, j->config.name);
+    const struct configuration *c =
+        configs_find(d->fleet->configs, j->config.name);
 
     if (c == NULL || hash_equal(&current->hash, &j->revision.hash) ||
         clock_wall_ms() < current->published_ms + REPORTED_MS)
         return false;
-    config_replicas_survey(d->config_replicas);
-    return config_replicas_count(d->config_replicas, c, &current->hash)
+    config_replicas_survey(d->fleet->config_replicas);
+    return config_replicas_count(d->fleet->config_replicas, c, &current->hash)
                .online == 0;
 }
 
@@ -169,7 +171,7 @@ static enum err publish_again(struct revision_job *j,
     bool has_failed =
         j->config.tally.revision == record->last && j->config.tally.can_retry;
     struct rollout_status s = {0};
-    enum err e = config_status_read(j->config.job.daemon->rollouts,
+    enum err e = config_status_read(j->config.job.daemon->fleet->rollouts,
                                     &j->config.tally.list, find_served(j), &s);
 
     if (renews)
@@ -225,7 +227,7 @@ static bool is_lost(struct revision_job *j, const struct config_revision *r)
 {
     const struct daemon *d = j->config.job.daemon;
 
-    return !config_replicas_exist(d->config_replicas, find_served(j),
+    return !config_replicas_exist(d->fleet->config_replicas, find_served(j),
                                   &r->hash) &&
            (!node_is_member(d->node, &r->node) ||
             clock_wall_ms() > r->published_ms + CONFIGS_KEY_MS);
@@ -297,14 +299,15 @@ static bool is_settled(struct long_poll *p)
 {
     const struct revision_job *j = LIST_ENTRY(p, struct revision_job, poll);
     struct daemon *d = j->config.job.daemon;
-    const struct configuration *c = configs_find(d->configs, j->config.name);
+    const struct configuration *c =
+        configs_find(d->fleet->configs, j->config.name);
     struct config_replica_count count;
 
     if (c == NULL ||
         config_record_find(&c->record, j->change.record.last) == NULL)
         return true;
-    config_replicas_survey(d->config_replicas);
-    count = config_replicas_count(d->config_replicas, c,
+    config_replicas_survey(d->fleet->config_replicas);
+    count = config_replicas_count(d->fleet->config_replicas, c,
                                   &j->change.record.at[0].hash);
     return count.is_elsewhere || !count.has_candidate;
 }
@@ -314,7 +317,8 @@ static void take_result(struct long_poll *p)
 {
     struct revision_job *j = LIST_ENTRY(p, struct revision_job, poll);
     struct daemon *d = j->config.job.daemon;
-    const struct configuration *now = configs_find(d->configs, j->config.name);
+    const struct configuration *now =
+        configs_find(d->fleet->configs, j->config.name);
     struct configuration own = {.stored = j->change.record,
                                 .record = j->change.record};
 
@@ -326,10 +330,10 @@ static void take_result(struct long_poll *p)
         own.holders_len = now->holders_len;
     }
     j->is_settled = is_settled(p);
-    config_replicas_survey(d->config_replicas);
+    config_replicas_survey(d->fleet->config_replicas);
     j->config.result = json_put(
         json_configuration_at(d, &own, &own.record.at[0]), "replicated",
-        json_boolean(config_replicas_count(d->config_replicas, &own,
+        json_boolean(config_replicas_count(d->fleet->config_replicas, &own,
                                            &own.record.at[0].hash)
                          .is_elsewhere));
 }
@@ -402,8 +406,8 @@ static void on_receipt_read(enum err e, void *arg)
     if (e != ERR_MISMATCH)
         job_waive_check(&j->config.job);
     if (e == ERR_OK && job_is_open(&j->config.job))
-        configs_refresh(j->config.job.daemon->configs, j->config.name, false,
-                        repeat_result, j);
+        configs_refresh(j->config.job.daemon->fleet->configs, j->config.name,
+                        false, repeat_result, j);
     else
         await_replica(&j->change, e);
 }
@@ -425,7 +429,7 @@ static void on_tallied(enum err e, void *arg)
     struct revision_job *j = arg;
 
     if (e == ERR_OK)
-        configs_change(j->config.job.daemon->configs, &j->change);
+        configs_change(j->config.job.daemon->fleet->configs, &j->change);
     else
         config_job_finish(&j->config, e);
 }
@@ -445,7 +449,7 @@ static void change_run(void *arg)
     struct revision_job *j = arg;
 
     j->change.receipt = receipt_prepare(&j->config.receipt, j->config.job.node);
-    configs_refresh(j->config.job.daemon->configs, j->config.name, false,
+    configs_refresh(j->config.job.daemon->fleet->configs, j->config.name, false,
                     on_refreshed, j);
 }
 
@@ -472,8 +476,8 @@ static void put_run(void *arg)
         job_finish(&j->config.job, ERR_OK);
         return;
     }
-    config_replicas_keep(j->config.job.daemon->config_replicas, j->config.name,
-                         &j->revision.hash, on_kept, j);
+    config_replicas_keep(j->config.job.daemon->fleet->config_replicas,
+                         j->config.name, &j->revision.hash, on_kept, j);
 }
 
 /* ---- http -----------------------------------------------------------------*/
@@ -715,7 +719,7 @@ static void find_base(void *arg)
 {
     struct base_job *j = arg;
     const struct configuration *c =
-        configs_find(j->config.job.daemon->configs, j->config.name);
+        configs_find(j->config.job.daemon->fleet->configs, j->config.name);
     const struct config_revision *r =
         c != NULL && c->record.len > 0 ? &c->record.at[0] : NULL;
 

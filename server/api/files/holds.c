@@ -8,6 +8,7 @@
 #include "base/shell.h"
 #include "server/api/routes.h"
 #include "server/fleet/holds/holds.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -61,8 +62,8 @@ static void run_list(void *arg)
 {
     struct holds_job *j = arg;
 
-    if (j->job.daemon->holds != NULL)
-        holds_list(j->job.daemon->holds, &j->hash, true,
+    if (j->job.daemon->fleet->holds != NULL)
+        holds_list(j->job.daemon->fleet->holds, &j->hash, true,
                    job_watch_reader(&j->job), on_listed, j);
     else
         job_finish(&j->job, ERR_CLOSED);

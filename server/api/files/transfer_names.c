@@ -11,6 +11,7 @@
 #include "server/api/files/summarize.h"
 #include "server/daemon.h"
 #include "server/fleet/configurations/configs.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -75,14 +76,14 @@ static void names_run(void *arg)
     struct names_job *n = arg;
 
     for (size_t i = 0; i < n->len; i++) {
-        const struct image *im = catalogue_find_hash(n->job.daemon->images,
-                                                     &n->files[i].summary.hash);
+        const struct image *im = catalogue_find_hash(
+            n->job.daemon->fleet->images, &n->files[i].summary.hash);
 
         if (im != NULL)
             snprintf(n->images[i], sizeof n->images[i], "%s:%s", im->name,
                      im->version);
         snprintf(n->configs[i], sizeof n->configs[i], "%s",
-                 find_configuration(n->job.daemon->configs,
+                 find_configuration(n->job.daemon->fleet->configs,
                                     &n->files[i].summary.hash));
     }
     /* `firn status` needs this list, so the names must not wait for the disk. */

@@ -11,6 +11,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/daemon.h"
+#include "server/fleet/modules.h"
 
 void image_version_etag(const struct image *im, char out[static ETAG_MAX])
 {
@@ -26,8 +27,8 @@ void image_channel_etag(const struct channel_target *s,
 
 bool image_check_version(struct image_job *job)
 {
-    const struct image *im = catalogue_find(job->job.daemon->images, job->name,
-                                            job->word, &job->is_fixed);
+    const struct image *im = catalogue_find(
+        job->job.daemon->fleet->images, job->name, job->word, &job->is_fixed);
 
     /* The catalogue refuses the write if the word is a channel. */
     if (im != NULL && !job->is_fixed)
@@ -66,7 +67,7 @@ static void write_channel(struct image_job *job)
     job->wanted.revision = job->channel.revision;
     job->before = job->channel;
     job->channel = job->wanted;
-    node_channels_set(job->job.daemon->channels, job->name, job->word,
+    node_channels_set(job->job.daemon->fleet->channels, job->name, job->word,
                       image_get_mover(job), &job->channel,
                       receipt_prepare(&job->receipt, job->job.node),
                       on_channel_set, job);
@@ -85,7 +86,7 @@ static void repeat_result(struct image_job *job)
     job->is_new = false;
     job->before = job->channel = job->wanted;
     job->channel.revision = job->receipt.revision;
-    node_channels_record(job->job.daemon->channels, job->name, job->word,
+    node_channels_record(job->job.daemon->fleet->channels, job->name, job->word,
                          &job->receipt, on_move_recorded, job);
 }
 
@@ -125,12 +126,12 @@ static void on_channel_read(enum err e, void *arg)
 void image_set_channel(struct image_job *job)
 {
     struct daemon *d = job->job.daemon;
-    enum err e = catalogue_check_channel(d->images, job->name, job->word,
+    enum err e = catalogue_check_channel(d->fleet->images, job->name, job->word,
                                          new_version(job));
 
     if (e != ERR_OK)
         job_finish(&job->job, e);
     else
-        node_channels_get(d->channels, job->name, job->word, NULL,
+        node_channels_get(d->fleet->channels, job->name, job->word, NULL,
                           &job->channel, on_channel_read, job);
 }

@@ -7,6 +7,7 @@
 #include "server/api/images/images.h"
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
+#include "server/fleet/modules.h"
 
 struct image_content_job {
     struct redirect_job redirect;
@@ -46,7 +47,7 @@ static void on_synced(enum err e, void *arg)
 
     if (e == ERR_OK && job_is_open(job) &&
         image_may_be_channel(job, get->name, get->word))
-        node_channels_get(job->daemon->channels, get->name, get->word,
+        node_channels_get(job->daemon->fleet->channels, get->name, get->word,
                           &get->is_unconfirmed, &get->channel, find_disk, get);
     else
         find_disk(e, get);
@@ -56,7 +57,7 @@ static void get_run(void *arg)
 {
     struct image_content_job *get = arg;
 
-    catalogue_sync(get->redirect.job.daemon->images, on_synced, get);
+    catalogue_sync(get->redirect.job.daemon->fleet->images, on_synced, get);
 }
 
 static void reply_content(struct call *c)

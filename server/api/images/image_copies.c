@@ -14,6 +14,7 @@
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/progress_queries.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
@@ -291,18 +292,19 @@ static enum err placement_etag(struct image_job *job, const struct image *im)
     struct placement_policy own;
     json_t *policy = json_null();
 
-    if (copies_get_policy(d->copies, im, &own))
+    if (copies_get_policy(d->fleet->copies, im, &own))
         policy = json_pack("[o, s, s, b]", json_u64(own.replicas), own.where,
-                           own.spread, (int)usage_sets_minimum(d->images, im));
+                           own.spread,
+                           (int)usage_sets_minimum(d->fleet->images, im));
     return etag_of_json(json_pack("[s, o, o, o]", im->version, policy,
-                                  json_later(d->copies, im->name),
-                                  json_automatic(d->images, im->name)),
+                                  json_later(d->fleet->copies, im->name),
+                                  json_automatic(d->fleet->images, im->name)),
                         job->etag);
 }
 
 static enum err read_places(struct placement_job *p, const struct image *im)
 {
-    struct copies *k = p->image.job.daemon->copies;
+    struct copies *k = p->image.job.daemon->fleet->copies;
     struct copies_place *at = calloc(PLACES_MAX, sizeof *at);
     struct placement_policy policy;
     bool has_source = false;
@@ -317,8 +319,8 @@ static enum err read_places(struct placement_job *p, const struct image *im)
         if (buf_add(&p->where, policy.where, strlen(policy.where)) != ERR_OK)
             p->has_policy = false;
     }
-    p->is_auto = usage_sets_minimum(p->image.job.daemon->images, im);
-    p->automatic = json_automatic(p->image.job.daemon->images, im->name);
+    p->is_auto = usage_sets_minimum(p->image.job.daemon->fleet->images, im);
+    p->automatic = json_automatic(p->image.job.daemon->fleet->images, im->name);
     p->later = json_later(k, im->name);
     copies_count(k, im, &p->count);
     if (p->count.is_short)
@@ -341,12 +343,12 @@ static void query_progress(struct placement_job *p, const struct image *im,
 {
     const struct daemon *d = p->image.job.daemon;
     struct node_id *nodes = calloc(PLACES_MAX, sizeof *nodes);
-    size_t len = nodes != NULL
-                     ? copies_list_queried(d->copies, im, nodes, PLACES_MAX)
-                     : 0;
+    size_t len = nodes != NULL ? copies_list_queried(d->fleet->copies, im,
+                                                     nodes, PLACES_MAX)
+                               : 0;
 
-    progress_queries_refresh(d->rollouts->progress, &im->hash, nodes, len, done,
-                             p);
+    progress_queries_refresh(d->fleet->rollouts->progress, &im->hash, nodes,
+                             len, done, p);
     free(nodes);
 }
 
@@ -355,8 +357,8 @@ static const struct image *find_awaited(const struct placement_job *p)
 {
     const struct image *im = &p->image.image;
 
-    return catalogue_content(p->image.job.daemon->images, im->name, im->version,
-                             &im->hash);
+    return catalogue_content(p->image.job.daemon->fleet->images, im->name,
+                             im->version, &im->hash);
 }
 
 static bool is_reached(const struct copies_count *count)
@@ -371,10 +373,10 @@ static bool is_wait_over(struct long_poll *poll)
 
     /* The entry has no value for a moment after another node has edited it. */
     if (im == NULL)
-        return !catalogue_has_entry(p->image.job.daemon->images,
+        return !catalogue_has_entry(p->image.job.daemon->fleet->images,
                                     &p->image.image);
     query_progress(p, im, NULL);
-    copies_count(p->image.job.daemon->copies, im, &p->count);
+    copies_count(p->image.job.daemon->fleet->copies, im, &p->count);
     return is_reached(&p->count);
 }
 
@@ -417,8 +419,8 @@ static void get_synced(enum err e, void *arg)
     if (e == ERR_OK && !job_is_open(&job->job))
         e = ERR_CLOSED;
     if (e == ERR_OK)
-        im = catalogue_find(job->job.daemon->images, job->name, job->word,
-                            &job->is_fixed);
+        im = catalogue_find(job->job.daemon->fleet->images, job->name,
+                            job->word, &job->is_fixed);
     if (im == NULL) {
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
         return;
@@ -434,7 +436,7 @@ static void get_run(void *arg)
 {
     struct placement_job *p = arg;
 
-    catalogue_sync(p->image.job.daemon->images, get_synced, p);
+    catalogue_sync(p->image.job.daemon->fleet->images, get_synced, p);
 }
 
 /* The automatic policy replaces the policy of the version in the request. */
@@ -443,8 +445,8 @@ static void on_auto_written(enum err e, void *arg)
     struct image_job *job = arg;
 
     if (e == ERR_OK && job_is_open(&job->job))
-        copies_set_policy(job->job.daemon->copies, &job->image, NULL, job_done,
-                          job);
+        copies_set_policy(job->job.daemon->fleet->copies, &job->image, NULL,
+                          job_done, job);
     else
         job_finish(&job->job, e);
 }
@@ -466,10 +468,10 @@ static void write_policy(enum err e, void *arg)
     if (e != ERR_OK || !job_is_open(&job->job))
         job_finish(&job->job, e != ERR_OK ? e : ERR_CLOSED);
     else if (p->is_auto)
-        usage_set_policy(job->job.daemon->images, job->image.name,
+        usage_set_policy(job->job.daemon->fleet->images, job->image.name,
                          p->is_delete ? NULL : &automatic, on_auto_written, p);
     else
-        copies_set_policy(job->job.daemon->copies, &job->image,
+        copies_set_policy(job->job.daemon->fleet->copies, &job->image,
                           p->is_delete ? NULL : &policy, job_done, p);
 }
 
@@ -480,7 +482,7 @@ static bool check_placement(struct image_job *job, const struct image *im)
     const char *none = job->job.condition.none_match;
     struct placement_policy policy;
     bool is_absent = none != NULL && *none == '*' &&
-                     !copies_get_policy(d->copies, im, &policy);
+                     !copies_get_policy(d->fleet->copies, im, &policy);
 
     return job_check(&job->job, is_absent ? NULL : job->etag);
 }
@@ -490,11 +492,12 @@ static void choose_spread(struct placement_job *p, const struct image *im)
     struct daemon *d = p->image.job.daemon;
     struct placement_policy policy = requested_policy(p);
     struct usage_policy old;
-    bool has_old = p->is_auto ? usage_get_policy(d->images, im->name, &old)
-                              : copies_get_policy(d->copies, im, &old.minimum);
+    bool has_old = p->is_auto
+                       ? usage_get_policy(d->fleet->images, im->name, &old)
+                       : copies_get_policy(d->fleet->copies, im, &old.minimum);
 
     snprintf(p->spread, sizeof p->spread, "%s",
-             survey_default_spread(copies_survey(d->copies), &policy,
+             survey_default_spread(copies_survey(d->fleet->copies), &policy,
                                    has_old ? &old.minimum : NULL));
 }
 
@@ -507,8 +510,8 @@ static void put_synced(enum err e, void *arg)
     const struct image *im = NULL;
 
     if (e == ERR_OK)
-        im = catalogue_find(job->job.daemon->images, job->name, job->word,
-                            &job->is_fixed);
+        im = catalogue_find(job->job.daemon->fleet->images, job->name,
+                            job->word, &job->is_fixed);
     if (im == NULL) {
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
         return;
@@ -523,9 +526,10 @@ static void put_synced(enum err e, void *arg)
         choose_spread(p, im);
     /* Placement by usage covers the later versions too, so it replaces their policy. */
     if (p->is_for_later ||
-        (sets_auto && copies_get_later_policy(job->job.daemon->copies, im->name,
-                                              &(struct placement_policy){0})))
-        copies_set_later_policy(job->job.daemon->copies, im->name,
+        (sets_auto &&
+         copies_get_later_policy(job->job.daemon->fleet->copies, im->name,
+                                 &(struct placement_policy){0})))
+        copies_set_later_policy(job->job.daemon->fleet->copies, im->name,
                                 p->is_delete || sets_auto ? NULL : &policy,
                                 write_policy, p);
     else
@@ -536,7 +540,7 @@ static void put_run(void *arg)
 {
     struct placement_job *p = arg;
 
-    catalogue_take_turn(p->image.job.daemon->images, put_synced, p);
+    catalogue_take_turn(p->image.job.daemon->fleet->images, put_synced, p);
 }
 
 static void release_job(void *arg)

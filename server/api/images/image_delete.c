@@ -18,6 +18,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/fleet/rollout/rules.h"
 #include "server/http/json.h"
@@ -58,7 +59,7 @@ static const char *version_of(const struct image_channel *ch)
 static void note_previous(struct image_deletion_job *del,
                           const struct channel_target *current)
 {
-    struct catalogue *c = del->image.job.daemon->images;
+    struct catalogue *c = del->image.job.daemon->fleet->images;
     const char *name = del->image.name;
     const struct channel_target *t;
     struct channel_history h;
@@ -74,18 +75,18 @@ static void note_previous(struct image_deletion_job *del,
 static void select_channel(struct image_deletion_job *del, const char *channel)
 {
     const struct image_channel *ch = catalogue_get_channel(
-        del->image.job.daemon->images, del->image.name, channel);
+        del->image.job.daemon->fleet->images, del->image.name, channel);
 
     snprintf(del->channel, sizeof del->channel, "%s", channel);
     memcpy(del->version, version_of(ch), sizeof del->version);
     del->is_channel_signed = *ch->target.signature != '\0';
-    if (!node_channels_use_raft(del->image.job.daemon->channels))
+    if (!node_channels_use_raft(del->image.job.daemon->fleet->channels))
         note_previous(del, &ch->target);
 }
 
 static void report_channel(struct image_deletion_job *del)
 {
-    const struct rollouts *r = del->image.job.daemon->rollouts;
+    const struct rollouts *r = del->image.job.daemon->fleet->rollouts;
     bool has_rollout =
         r != NULL &&
         rollout_rules_find(r->rules, del->image.name, del->channel) != NULL;
@@ -137,8 +138,8 @@ static json_t *json_policy_arguments(const struct daemon *d,
     char count[24] = "all";
     json_t *words;
 
-    if (usage_sets_minimum(d->images, im) ||
-        !copies_get_policy(d->copies, im, &p))
+    if (usage_sets_minimum(d->fleet->images, im) ||
+        !copies_get_policy(d->fleet->copies, im, &p))
         return json_string("");
     if (p.replicas != PLACEMENT_ALL)
         snprintf(count, sizeof count, "%zu", p.replicas);
@@ -155,7 +156,7 @@ static bool select_content(struct image_deletion_job *del)
 
     del->has_content = del->has_other_content = false;
     for (size_t it = 0;
-         (im = catalogue_next_content(job->job.daemon->images, job->name,
+         (im = catalogue_next_content(job->job.daemon->fleet->images, job->name,
                                       job->word, &it)) != NULL;) {
         if (job->has_hash && !hash_equal(&im->hash, &job->hash)) {
             del->has_other_content = true;
@@ -177,7 +178,7 @@ static const char *next_dependent_channel(const struct image_deletion_job *del,
                                           size_t *it)
 {
     const struct image_job *job = &del->image;
-    struct catalogue *c = job->job.daemon->images;
+    struct catalogue *c = job->job.daemon->fleet->images;
     const char *channel;
 
     while ((channel = catalogue_next_channel_name(c, job->name, it)) != NULL) {
@@ -216,9 +217,10 @@ static void delete_dependent_channel(struct image_deletion_job *del,
     const struct daemon *d = job->job.daemon;
 
     select_channel(del, channel);
-    job->channel = (struct channel_target){
-        .revision = catalogue_agreed_revision(d->images, job->name, channel)};
-    node_channels_set(d->channels, job->name, del->channel,
+    job->channel =
+        (struct channel_target){.revision = catalogue_agreed_revision(
+                                    d->fleet->images, job->name, channel)};
+    node_channels_set(d->fleet->channels, job->name, del->channel,
                       image_get_mover(job), &job->channel, NULL,
                       on_channel_deleted, del);
 }
@@ -239,7 +241,7 @@ static void end_overlays(enum err e, void *arg)
         return;
     }
     overlays_unregister(
-        job->job.daemon->overlays,
+        job->job.daemon->fleet->overlays,
         &(struct overlay_filter){.name = job->name,
                                  .version = job->word,
                                  .hash = job->has_hash ? &job->hash : NULL},
@@ -249,7 +251,7 @@ static void end_overlays(enum err e, void *arg)
 /* The revision of each channel whose move to the version this node refuses. */
 static json_t *json_refused_moves(const struct image_job *job)
 {
-    struct catalogue *c = job->job.daemon->images;
+    struct catalogue *c = job->job.daemon->fleet->images;
     json_t *revisions = json_object();
     const char *channel;
 
@@ -280,17 +282,19 @@ static void record_removal(struct image_deletion_job *del)
         select_channel(del, channel);
         report_channel(del);
         (void)json_object_del(refused, channel);
-        if (node_channels_use_raft(d->channels))
-            (void)json_object_set_new(pending, channel,
-                                      json_u64(catalogue_agreed_revision(
-                                          d->images, job->name, channel)));
+        if (node_channels_use_raft(d->fleet->channels))
+            (void)json_object_set_new(
+                pending, channel,
+                json_u64(catalogue_agreed_revision(d->fleet->images, job->name,
+                                                   channel)));
         else
-            removal_delete_channel(d->images, job->name, channel);
+            removal_delete_channel(d->fleet->images, job->name, channel);
     }
-    for (size_t it = 0; (im = catalogue_next_content(d->images, job->name,
-                                                     job->word, &it)) != NULL;)
+    for (size_t it = 0;
+         (im = catalogue_next_content(d->fleet->images, job->name, job->word,
+                                      &it)) != NULL;)
         if (!job->has_hash || hash_equal(&im->hash, &job->hash))
-            removal_record(d->images, im, pending, refused,
+            removal_record(d->fleet->images, im, pending, refused,
                            image_get_mover(job), &d->node->key.id);
     json_decref(pending);
     json_decref(refused);
@@ -311,12 +315,13 @@ static void delete_version(struct image_deletion_job *del)
         return;
     }
     if (del->has_content && !del->has_other_content && !del->is_unconfirmed)
-        node_channels_note_deletion(d->channels, job->name, job->word);
+        node_channels_note_deletion(d->fleet->channels, job->name, job->word);
     /* After the deletion, a member would claim the base, and thereby restore the doubt. */
-    del->had_doubt = del->is_forced &&
-                     leases_release_doubts(d->leases, job->name, job->word,
-                                           job->has_hash ? &job->hash : NULL);
-    catalogue_delete(d->images, job->name, job->word,
+    del->had_doubt =
+        del->is_forced &&
+        leases_release_doubts(d->fleet->leases, job->name, job->word,
+                              job->has_hash ? &job->hash : NULL);
+    catalogue_delete(d->fleet->images, job->name, job->word,
                      job->has_hash ? &job->hash : NULL,
                      del->is_forced ? end_overlays : job_done, job);
 }
@@ -325,7 +330,7 @@ static void on_turn(enum err e, void *arg)
 {
     struct image_deletion_job *del = arg;
     struct image_job *job = &del->image;
-    struct catalogue *c = job->job.daemon->images;
+    struct catalogue *c = job->job.daemon->fleet->images;
 
     if (e != ERR_OK || !job_is_open(&job->job)) {
         job_finish(&job->job, e);
@@ -353,16 +358,16 @@ static void on_channels(enum err e, void *arg)
     if (e == ERR_CLOSED || !job_is_open(job)) {
         job_finish(job, ERR_CLOSED);
     } else {
-        del->is_unconfirmed =
-            e != ERR_OK || node_channels_lacks_majority(job->daemon->channels);
-        catalogue_take_turn(job->daemon->images, on_turn, del);
+        del->is_unconfirmed = e != ERR_OK || node_channels_lacks_majority(
+                                                 job->daemon->fleet->channels);
+        catalogue_take_turn(job->daemon->fleet->images, on_turn, del);
     }
 }
 
 static void read_channels(struct image_deletion_job *del)
 {
-    node_channels_refresh(del->image.job.daemon->channels, del->image.name,
-                          NULL, on_channels, del);
+    node_channels_refresh(del->image.job.daemon->fleet->channels,
+                          del->image.name, NULL, on_channels, del);
 }
 
 static void on_overlays(enum err e, void *arg)
@@ -379,7 +384,7 @@ static void delete_run(void *arg)
 
     del->channels = json_array();
     del->previous = json_object();
-    overlays_refresh(del->image.job.daemon->overlays, on_overlays, del);
+    overlays_refresh(del->image.job.daemon->fleet->overlays, on_overlays, del);
 }
 
 static void delete_release(void *arg)

@@ -13,6 +13,7 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/eviction.h"
@@ -84,7 +85,8 @@ static void remember_result(struct upload_job *u)
     d->derived[d->derived_count++ % DERIVED_MAX] =
         result_key(job->name, &u->added.hash);
     /* A client that finds the version taken sends no PUT, which would end the protection. */
-    if (catalogue_find(d->images, job->name, job->version, &is_fixed) != NULL)
+    if (catalogue_find(d->fleet->images, job->name, job->version, &is_fixed) !=
+        NULL)
         store_end_protection(u->job.node->store, &u->added.hash, job_done, u);
     else
         job_finish(&u->job, ERR_OK);

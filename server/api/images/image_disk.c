@@ -13,6 +13,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -64,7 +65,7 @@ static void note_use(struct blob_open_job *get, enum err e)
     const struct disk_job *job = LIST_ENTRY(get, struct disk_job, get);
 
     if (!job->is_head && e != ERR_NO_SPACE)
-        leases_note_read(get->job.daemon->leases, &job->disk.address);
+        leases_note_read(get->job.daemon->fleet->leases, &job->disk.address);
 }
 
 static void on_resolved(enum err e, void *arg)
@@ -102,8 +103,8 @@ void image_resolve_disk(struct http_job *job, struct disk *disk,
 {
     const struct daemon *d = job->daemon;
 
-    disk->modules = (struct disk_modules){d->node->store, d->images, d->leases,
-                                          d->profiles};
+    disk->modules = (struct disk_modules){d->node->store, d->fleet->images,
+                                          d->fleet->leases, d->fleet->profiles};
     disk->is_wanted = is_wanted;
     disk->done = done;
     disk->arg = job;

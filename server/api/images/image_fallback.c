@@ -9,6 +9,7 @@
 #include "images/lifecycle/promoted.h"
 #include "server/api/images/images.h"
 #include "server/daemon.h"
+#include "server/fleet/modules.h"
 #include "store/named/hold_kinds.h"
 
 #define CANDIDATES_MAX (PROMOTED_EARLIER_MAX + 2)
@@ -27,7 +28,7 @@ static const struct image *find_version(const struct image_job *get,
     const struct image *im;
 
     for (size_t it = 0;
-         (im = catalogue_next(get->job.daemon->images, &it)) != NULL;)
+         (im = catalogue_next(get->job.daemon->fleet->images, &it)) != NULL;)
         if (hash_equal(&im->hash, hash) && strcmp(im->name, get->name) == 0)
             break;
     return im;
@@ -73,7 +74,7 @@ void image_find_fallback(struct image_job *get, const struct image *current,
     *s = (struct fallback_search){.get = get, .done = done};
     if (current != NULL)
         s->hashes[s->len++] = current->hash;
-    s->len += promoted_list_earlier(get->job.daemon->images, get->name,
+    s->len += promoted_list_earlier(get->job.daemon->fleet->images, get->name,
                                     get->word, s->hashes + s->len);
     store_tag_get(
         get->job.node->store,

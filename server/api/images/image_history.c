@@ -15,6 +15,7 @@
 #include "server/daemon.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/histories.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -151,7 +152,7 @@ static void on_synced(enum err e, void *arg)
 
     if (job_finish_early(&get->job, e))
         return;
-    c = get->job.daemon->images;
+    c = get->job.daemon->fleet->images;
     get->channels = json_array();
     if (catalogue_find(c, get->name, IMAGE_LATEST, &(bool){false}) == NULL &&
         catalogue_find_refused(c, get->name, NULL) == NULL)
@@ -166,7 +167,7 @@ static void on_channels(enum err e, void *arg)
     struct image_history_job *get = arg;
 
     if (e == ERR_OK && job_is_open(&get->job))
-        catalogue_sync(get->job.daemon->images, on_synced, get);
+        catalogue_sync(get->job.daemon->fleet->images, on_synced, get);
     else
         on_synced(e, get);
 }
@@ -176,7 +177,7 @@ static void on_histories(enum err e, void *arg)
     struct image_history_job *get = arg;
 
     if (e == ERR_OK && job_is_open(&get->job))
-        node_channels_refresh(get->job.daemon->channels, get->name,
+        node_channels_refresh(get->job.daemon->fleet->channels, get->name,
                               &get->is_unconfirmed, on_channels, get);
     else
         on_synced(e, get);
@@ -187,8 +188,8 @@ static void history_run(void *arg)
     struct image_history_job *get = arg;
 
     get->stored = json_object();
-    histories_read(node_kv_consensus(get->job.daemon->kv), get->name, true,
-                   get->stored, on_histories, get);
+    histories_read(node_kv_consensus(get->job.daemon->fleet->kv), get->name,
+                   true, get->stored, on_histories, get);
 }
 
 static void history_release(void *arg)

@@ -19,6 +19,7 @@
 #include "server/findings/member_status.h"
 #include "server/fleet/holds/holds.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/channels.h"
 #include "server/fleet/rollout/histories.h"
 #include "server/http/json.h"
@@ -72,7 +73,7 @@ static enum err find_reasons(struct keep_job *k)
     k->reasons = json_pack("[s*]", ranks[k->verdict.reason]);
     k->channels = json_array();
     k->previous_of = json_array();
-    if (!(holds_query(k->job.daemon->holds, &q) & BLOCKS_KEEP) &&
+    if (!(holds_query(k->job.daemon->fleet->holds, &q) & BLOCKS_KEEP) &&
         k->verdict.reason == RETAIN_UNSIGNED)
         k->reasons = json_push(k->reasons, json_string("unsigned"));
     return q.err;
@@ -98,8 +99,8 @@ static json_t *push_overlay_consumers(json_t *all, const struct daemon *d,
     const struct catalogue_record *at = NULL;
     const struct node_id *id;
 
-    while ((id = usage_next_overlay_consumer(copies_survey(d->copies), im,
-                                             &at)) != NULL)
+    while ((id = usage_next_overlay_consumer(copies_survey(d->fleet->copies),
+                                             im, &at)) != NULL)
         all = json_push(all,
                         json_pack("{s:o, s:o}", "node", json_node_id(id),
                                   "name", json_text(hosts_name(d->hosts, id))));
@@ -114,8 +115,9 @@ static json_t *json_verdict(const struct keep_job *k)
     json_t *consumers = json_array();
     const struct image *im;
 
-    for (size_t it = 0; (im = catalogue_next_content(
-                             d->images, k->name, v->version, &it)) != NULL;) {
+    for (size_t it = 0;
+         (im = catalogue_next_content(d->fleet->images, k->name, v->version,
+                                      &it)) != NULL;) {
         users = image_push_users(users, &k->job, im, true);
         overlays = push_overlays(overlays, k, im);
         consumers = push_overlay_consumers(consumers, d, im);
@@ -134,9 +136,9 @@ static bool knows_enough(struct keep_job *k)
 {
     const struct daemon *d = k->job.daemon;
 
-    if (node_channels_lacks_majority(d->channels))
+    if (node_channels_lacks_majority(d->fleet->channels))
         err_set(&k->job.em, "at most half of the nodes are online");
-    else if (catalogue_lacks_channel(d->images, k->name))
+    else if (catalogue_lacks_channel(d->fleet->images, k->name))
         err_set(&k->job.em,
                 "the change of a channel has not arrived completely");
     else
@@ -156,12 +158,12 @@ static json_t *push_unreported(json_t *list, const struct daemon *d,
  * roster. */
 static json_t *list_unreported(const struct daemon *d)
 {
-    const struct roster *r = &copies_survey(d->copies)->roster;
+    const struct roster *r = &copies_survey(d->fleet->copies)->roster;
     struct node *n = d->node;
     const struct cluster_member *m;
     json_t *list = json_array();
 
-    survey_nodes(copies_survey(d->copies));
+    survey_nodes(copies_survey(d->fleet->copies));
     for (size_t i = 0; i < r->len; i++)
         if (!r->status[i].is_online)
             list = push_unreported(list, d, &r->nodes[i].id, "offline");
@@ -180,7 +182,7 @@ static json_t *list_unreported(const struct daemon *d)
 /* An undo needs the hash, which the catalogue no longer has after the deletion. */
 static void log_deletion(const struct keep_job *k)
 {
-    const struct catalogue *c = k->job.daemon->images;
+    const struct catalogue *c = k->job.daemon->fleet->images;
     const struct image *im;
     char hash[HASH_TEXT_SIZE];
 
@@ -196,8 +198,8 @@ static void log_deletion(const struct keep_job *k)
 static void continue_job(enum err e, void *arg)
 {
     struct keep_job *k = arg;
-    const struct retention_rule rule = {k->job.daemon->images, k->name, k->last,
-                                        k->deletes_unsigned};
+    const struct retention_rule rule = {k->job.daemon->fleet->images, k->name,
+                                        k->last, k->deletes_unsigned};
 
     if (!job_is_open(&k->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
         job_finish(&k->job, e);
@@ -212,8 +214,8 @@ static void continue_job(enum err e, void *arg)
         }
         if (json_array_size(k->reasons) == 0 && !k->is_dry_run) {
             log_deletion(k);
-            catalogue_delete(k->job.daemon->images, k->name, k->verdict.version,
-                             NULL, continue_job, k);
+            catalogue_delete(k->job.daemon->fleet->images, k->name,
+                             k->verdict.version, NULL, continue_job, k);
             return;
         }
     }
@@ -251,7 +253,7 @@ static void on_channels(enum err e, void *arg)
     if (!job_is_open(&k->job)) {
         job_finish(&k->job, ERR_CLOSED);
     } else if (e == ERR_OK) {
-        catalogue_sync(k->job.daemon->images, on_synced, k);
+        catalogue_sync(k->job.daemon->fleet->images, on_synced, k);
     } else {
         kv_describe_missing(k->job.daemon, &k->job.em);
         job_finish(&k->job, ERR_UNREACHABLE);
@@ -263,7 +265,7 @@ static void on_histories(enum err e, void *arg)
     struct keep_job *k = arg;
 
     if (e == ERR_OK && job_is_open(&k->job))
-        node_channels_refresh(k->job.daemon->channels, k->name, NULL,
+        node_channels_refresh(k->job.daemon->fleet->channels, k->name, NULL,
                               on_channels, k);
     else
         on_channels(e, k);
@@ -276,14 +278,14 @@ static void on_overlays(enum err e, void *arg)
     if (job_finish_early(&k->job, e))
         return;
     k->histories = json_object();
-    histories_read(node_kv_consensus(k->job.daemon->kv), k->name, false,
+    histories_read(node_kv_consensus(k->job.daemon->fleet->kv), k->name, false,
                    k->histories, on_histories, k);
 }
 
 static void keep_run(void *arg)
 {
-    overlays_refresh(((struct http_job *)arg)->daemon->overlays, on_overlays,
-                     arg);
+    overlays_refresh(((struct http_job *)arg)->daemon->fleet->overlays,
+                     on_overlays, arg);
 }
 
 static void keep_release(void *arg)

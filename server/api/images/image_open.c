@@ -6,6 +6,7 @@
 #include "images/leases.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -24,7 +25,7 @@ static void on_leased(enum err e, void *arg)
     struct open_job *o = arg;
 
     if (e == ERR_OK && job_is_open(&o->job))
-        leases_renew(o->job.daemon->leases, &o->address, o->client);
+        leases_renew(o->job.daemon->fleet->leases, &o->address, o->client);
     job_finish(&o->job, e);
 }
 
@@ -35,7 +36,8 @@ static void on_synced(enum err e, void *arg)
     if (e == ERR_OK && !job_is_open(&o->job))
         e = ERR_CLOSED;
     if (e == ERR_OK)
-        e = leases_acquire(o->job.daemon->leases, &o->address, on_leased, o);
+        e = leases_acquire(o->job.daemon->fleet->leases, &o->address, on_leased,
+                           o);
     if (e != ERR_OK)
         job_finish(&o->job, e);
 }
@@ -44,14 +46,14 @@ static void open_run(void *arg)
 {
     struct open_job *o = arg;
 
-    catalogue_sync(o->job.daemon->images, on_synced, o);
+    catalogue_sync(o->job.daemon->fleet->images, on_synced, o);
 }
 
 static void close_run(void *arg)
 {
     struct open_job *o = arg;
 
-    leases_release(o->job.daemon->leases, &o->address, o->client);
+    leases_release(o->job.daemon->fleet->leases, &o->address, o->client);
     job_finish(&o->job, ERR_OK);
 }
 

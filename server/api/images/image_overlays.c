@@ -15,6 +15,7 @@
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -64,7 +65,7 @@ static json_t *list_overlays(const struct http_job *job,
     const struct registered_overlay *r;
 
     for (size_t it = 0;
-         (r = overlays_next(job->daemon->overlays, f, &it)) != NULL;)
+         (r = overlays_next(job->daemon->fleet->overlays, f, &it)) != NULL;)
         if (may_see(&job->caller, r->name))
             items = json_push(items, json_overlay(job->daemon->hosts, r));
     return items;
@@ -107,7 +108,7 @@ static json_t *json_doubt(const struct daemon *daemon, const struct doubt *d)
     memcpy(r.name, d->name, sizeof r.name);
     memcpy(r.version, d->version, sizeof r.version);
     item = json_overlay(daemon->hosts, &r);
-    if (doubt_has_holder(copies_survey(daemon->copies), d))
+    if (doubt_has_holder(copies_survey(daemon->fleet->copies), d))
         holder = json_pack("{s:o, s:o}", "node", json_node_id(&d->holder),
                            "node_name",
                            json_text(hosts_name(daemon->hosts, &d->holder)));
@@ -125,7 +126,7 @@ static void finish_with_doubts(struct overlay_job *j)
 
     j->items = json_array();
     for (size_t it = 0;
-         (d = doubts_next(j->job.daemon->images, &f, &it)) != NULL;)
+         (d = doubts_next(j->job.daemon->fleet->images, &f, &it)) != NULL;)
         if (*j->r.path == '\0' && may_see(&j->job.caller, d->name))
             j->items = json_push(j->items, json_doubt(j->job.daemon, d));
     job_finish(&j->job, j->items != NULL ? ERR_OK : ERR_NOMEM);
@@ -145,24 +146,25 @@ static void on_registered(enum err e, void *arg)
  * therefore cannot make an arbitrary blob readable as an image. */
 static bool find_base(const struct daemon *d, struct registered_overlay *r)
 {
-    const struct image *im =
-        r->is_by_name
-            ? catalogue_find(d->images, r->name, r->version, &(bool){false})
-            : catalogue_content(d->images, r->name, r->version, &r->hash);
+    const struct image *im = r->is_by_name
+                                 ? catalogue_find(d->fleet->images, r->name,
+                                                  r->version, &(bool){false})
+                                 : catalogue_content(d->fleet->images, r->name,
+                                                     r->version, &r->hash);
     const struct registered_overlay *other = overlays_next(
-        d->overlays,
+        d->fleet->overlays,
         &(struct overlay_filter){.name = r->name,
                                  .version = r->version,
                                  .hash = r->is_by_name ? NULL : &r->hash,
                                  .is_trusted = true},
         &(size_t){0});
     const struct doubt *doubt = doubts_find(
-        d->images,
+        d->fleet->images,
         &(struct doubt_filter){.name = r->name,
                                .version = r->version,
                                .hash = r->is_by_name ? NULL : &r->hash});
 
-    if (other != NULL && !leases_allow_overlay(d->leases, other->name,
+    if (other != NULL && !leases_allow_overlay(d->fleet->leases, other->name,
                                                other->version, &other->hash))
         other = NULL;
     if (im != NULL) {
@@ -173,7 +175,7 @@ static bool find_base(const struct daemon *d, struct registered_overlay *r)
         r->hash = other->hash;
         r->size = other->size;
     } else if (doubt != NULL &&
-               leases_allow_overlay(d->leases, r->name, r->version,
+               leases_allow_overlay(d->fleet->leases, r->name, r->version,
                                     &doubt->hash)) {
         r->hash = doubt->hash;
         r->size = doubt->size;
@@ -191,8 +193,8 @@ static void register_overlay(struct overlay_job *j)
         ACL_ALLOWED;
 
     if (find_base(j->job.daemon, &j->r))
-        overlays_register(j->job.daemon->overlays, &j->r, j->file_id, may_write,
-                          on_registered, j);
+        overlays_register(j->job.daemon->fleet->overlays, &j->r, j->file_id,
+                          may_write, on_registered, j);
     else
         job_finish(&j->job, ERR_NOT_FOUND);
 }
@@ -208,21 +210,21 @@ static void unregister_overlay(struct overlay_job *j)
     const struct daemon *d = j->job.daemon;
     const struct overlay_filter f = {.id = j->r.id, .includes_detached = true};
     const struct doubt *doubt =
-        doubts_find(d->images, &(struct doubt_filter){.id = j->r.id});
+        doubts_find(d->fleet->images, &(struct doubt_filter){.id = j->r.id});
     bool is_allowed = doubt == NULL || may_release(j, doubt->name);
     const struct registered_overlay *r;
 
-    for (size_t it = 0;
-         is_allowed && (r = overlays_next(d->overlays, &f, &it)) != NULL;)
+    for (size_t it = 0; is_allowed && (r = overlays_next(d->fleet->overlays, &f,
+                                                         &it)) != NULL;)
         is_allowed = may_release(j, r->name);
     j->needs_full_member =
         doubt != NULL && node_is_consumer(d->node, &d->node->key.id);
     if (!is_allowed || j->needs_full_member)
         job_finish(&j->job, ERR_ACCESS);
     else if (doubt != NULL)
-        doubt_release(d->images, doubt, job_done, j);
+        doubt_release(d->fleet->images, doubt, job_done, j);
     else
-        overlays_unregister(d->overlays, &f, job_done, j);
+        overlays_unregister(d->fleet->overlays, &f, job_done, j);
 }
 
 static void on_synced(enum err e, void *arg)
@@ -239,7 +241,7 @@ static void overlay_run(void *arg)
 {
     struct overlay_job *j = arg;
 
-    catalogue_sync(j->job.daemon->images, on_synced, j);
+    catalogue_sync(j->job.daemon->fleet->images, on_synced, j);
 }
 
 static void overlay_release(void *arg)

@@ -21,6 +21,7 @@
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/fleet/import/image_publish.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/channels.h"
 #include "server/http/body.h"
 #include "server/http/json.h"
@@ -43,14 +44,14 @@ static void put_done(enum err e, void *arg)
     /* This may be the only copy, so it must outlast a failed attempt to keep it. */
     store_keep_until(put->job.node->store, &put->hash,
                      clock_wall_ms() + STORE_CACHE_SAFE_MS);
-    copies_keep(put->job.daemon->copies, put->name, put->word, &put->hash,
-                job_done, put);
+    copies_keep(put->job.daemon->fleet->copies, put->name, put->word,
+                &put->hash, job_done, put);
 }
 
 static void put_synced(enum err e, void *arg)
 {
     struct image_job *put = arg;
-    struct catalogue *c = put->job.daemon->images;
+    struct catalogue *c = put->job.daemon->fleet->images;
 
     if (e != ERR_OK) {
         job_finish(&put->job, e);
@@ -70,14 +71,15 @@ static void put_run(void *arg)
 {
     struct image_job *put = arg;
 
-    catalogue_take_turn(put->job.daemon->images, put_synced, put);
+    catalogue_take_turn(put->job.daemon->fleet->images, put_synced, put);
 }
 
 static void patch_synced(enum err e, void *arg)
 {
     struct image_job *patch = arg;
-    const struct image *im = catalogue_find(
-        patch->job.daemon->images, patch->name, patch->word, &patch->is_fixed);
+    const struct image *im =
+        catalogue_find(patch->job.daemon->fleet->images, patch->name,
+                       patch->word, &patch->is_fixed);
 
     if (im != NULL && !patch->is_fixed)
         snprintf(patch->version, sizeof patch->version, "%s", im->version);
@@ -87,15 +89,15 @@ static void patch_synced(enum err e, void *arg)
     if (e != ERR_OK)
         job_finish(&patch->job, e);
     else if (image_check_version(patch))
-        catalogue_put(patch->job.daemon->images, patch->name, patch->word, NULL,
-                      patch->json, job_done, patch);
+        catalogue_put(patch->job.daemon->fleet->images, patch->name,
+                      patch->word, NULL, patch->json, job_done, patch);
 }
 
 /* With a hash, a signature can also be for a refused entry or the loser of a conflict. */
 static void sign_synced(enum err e, void *arg)
 {
     struct image_job *patch = arg;
-    struct catalogue *c = patch->job.daemon->images;
+    struct catalogue *c = patch->job.daemon->fleet->images;
     const struct image *im =
         patch->has_hash
             ? catalogue_entry(c, patch->name, patch->word, &patch->hash)
@@ -116,7 +118,7 @@ static void patch_run(void *arg)
 {
     struct image_job *patch = arg;
 
-    catalogue_take_turn(patch->job.daemon->images,
+    catalogue_take_turn(patch->job.daemon->fleet->images,
                         *patch->signature != '\0' ? sign_synced : patch_synced,
                         patch);
 }
@@ -480,7 +482,7 @@ bool image_may_add(struct http_job *job, const char *name,
 {
     return image_was_derived(job, name, hash) ||
            (caller_may_read(&job->caller, ACL_IMAGE) &&
-            catalogue_find_hash(job->daemon->images, hash) != NULL) ||
+            catalogue_find_hash(job->daemon->fleet->images, hash) != NULL) ||
            job_may(job, ACL_READ, ACL_BLOB);
 }
 
@@ -505,7 +507,7 @@ static void file_run(void *arg)
 {
     struct image_file_job *file = arg;
 
-    catalogue_sync(file->up.job.daemon->images, open_if_allowed, file);
+    catalogue_sync(file->up.job.daemon->fleet->images, open_if_allowed, file);
 }
 
 static void file_added(struct upload_job *u)

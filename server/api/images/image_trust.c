@@ -10,6 +10,7 @@
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/fleet/import/image_publish.h"
+#include "server/fleet/modules.h"
 #include "server/http/reply.h"
 #include "store/named/hold_kinds.h"
 #include "transfers/transfer_import.h"
@@ -20,10 +21,10 @@ void image_explain_refusal(struct http_job *job, const char *name,
                            const char *word)
 {
     const struct image *im =
-        catalogue_find_refused(job->daemon->images, name,
+        catalogue_find_refused(job->daemon->fleet->images, name,
                                strcmp(word, IMAGE_LATEST) != 0 ? word : NULL);
     const struct image_channel *ch =
-        catalogue_get_channel(job->daemon->images, name, word);
+        catalogue_get_channel(job->daemon->fleet->images, name, word);
 
     if (ch != NULL && ch->refusal[0] != '\0')
         err_set(&job->em, "this node refuses %s:%s, because %s", name, word,
@@ -46,7 +47,7 @@ static bool parse_reference(const struct http_job *job, const char *word,
         word += strlen(hold_kinds[HOLD_IMAGE].prefix);
     return strchr(word, ':') != NULL && image_name_split(word, name, version) &&
            image_name_is_valid(name) && image_name_is_valid(version) &&
-           catalogue_protects(job->daemon->images, name);
+           catalogue_protects(job->daemon->fleet->images, name);
 }
 
 bool image_protects_word(const struct http_job *job, const char *word)
@@ -60,7 +61,7 @@ bool image_hides_blob(const struct http_job *job, const char *word,
                       const struct hash *hash)
 {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-    struct catalogue *c = job->daemon->images;
+    struct catalogue *c = job->daemon->fleet->images;
     const struct image *im;
 
     if (!parse_reference(job, word, name, version))
@@ -74,7 +75,7 @@ bool image_hides_blob(const struct http_job *job, const char *word,
 
 bool image_check_signature(struct image_job *job, const struct image *im)
 {
-    struct catalogue *c = job->job.daemon->images;
+    struct catalogue *c = job->job.daemon->fleet->images;
 
     if (catalogue_check_signature(c, im, job->signature, &job->job.em) ==
         ERR_OK)
@@ -87,7 +88,7 @@ bool image_check_signature(struct image_job *job, const struct image *im)
 
 bool image_check_channel_signature(struct image_job *job)
 {
-    struct catalogue *c = job->job.daemon->images;
+    struct catalogue *c = job->job.daemon->fleet->images;
     struct channel_target *t = &job->wanted;
     const struct image *im =
         catalogue_find(c, job->name, t->version, &(bool){false});
@@ -240,7 +241,7 @@ static void on_statement_synced(enum err e, void *arg)
 
     if (job_finish_early(&job->job, e))
         return;
-    c = job->job.daemon->images;
+    c = job->job.daemon->fleet->images;
     memcpy(wanted.name, job->name, sizeof wanted.name);
     memcpy(wanted.version, job->word, sizeof wanted.version);
     im = catalogue_entry(c, job->name, job->word, &job->hash);
@@ -257,7 +258,7 @@ static void statement_run(void *arg)
 {
     struct image_job *job = arg;
 
-    catalogue_sync(job->job.daemon->images, on_statement_synced, job);
+    catalogue_sync(job->job.daemon->fleet->images, on_statement_synced, job);
 }
 
 static void statement_release(void *arg)

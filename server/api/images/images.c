@@ -20,6 +20,7 @@
 #include "server/api/trust.h"
 #include "server/daemon.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/channels.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/fleet/rollout/rules.h"
@@ -80,11 +81,12 @@ json_t *image_push_users(json_t *users, const struct http_job *job,
 
     memcpy(a.name, im->name, sizeof a.name);
     memcpy(a.version, im->version, sizeof a.version);
-    own = leases_get_use(job->daemon->leases, &a);
+    own = leases_get_use(job->daemon->fleet->leases, &a);
     if (own.kind != USE_NONE)
         users = json_push(
             users, json_user(job->daemon->hosts, &job->node->key.id, &own));
-    while (usage_next_user(copies_survey(job->daemon->copies), im, &user))
+    while (
+        usage_next_user(copies_survey(job->daemon->fleet->copies), im, &user))
         users = json_push(users,
                           json_user(job->daemon->hosts, &user.node, &user.use));
     return users;
@@ -107,7 +109,7 @@ static enum err add_member(struct buf *out, const char *name, json_t *value)
 static enum err add_image(struct buf *out, const struct http_job *job,
                           const struct image *im)
 {
-    struct catalogue *c = job->daemon->images;
+    struct catalogue *c = job->daemon->fleet->images;
     const char *channel;
     size_t it = 0, n = 0;
     json_t *signed_channels;
@@ -157,8 +159,8 @@ static enum err add_readers(struct buf *out, const struct http_job *job,
     struct lease_reader r;
     size_t it = 0;
 
-    while (
-        leases_next_reader(job->daemon->leases, im->name, im->version, &it, &r))
+    while (leases_next_reader(job->daemon->fleet->leases, im->name, im->version,
+                              &it, &r))
         readers = json_push(readers, json_reader(job->daemon->hosts, &r));
     return add_member(out, "readers", readers);
 }
@@ -175,8 +177,8 @@ static enum err add_boot_profile(struct buf *out, const struct catalogue *c,
 
 static enum err add_channel_refusal(struct image_job *get)
 {
-    const struct image_channel *ch =
-        catalogue_get_channel(get->job.daemon->images, get->name, get->word);
+    const struct image_channel *ch = catalogue_get_channel(
+        get->job.daemon->fleet->images, get->name, get->word);
 
     if (ch == NULL || ch->refusal[0] == '\0')
         return ERR_OK;
@@ -275,7 +277,7 @@ static json_t *warn_about_signature(json_t *warnings, struct catalogue *c,
 
 static json_t *warn_about_pause(json_t *warnings, const struct image_job *get)
 {
-    const struct rollouts *r = get->job.daemon->rollouts;
+    const struct rollouts *r = get->job.daemon->fleet->rollouts;
     const struct rollout_rule *rule =
         r != NULL ? rollout_rules_find(r->rules, get->name, get->moved) : NULL;
     struct errmsg text = {0};
@@ -293,7 +295,7 @@ static json_t *warn_about_pause(json_t *warnings, const struct image_job *get)
  * the channel. The caller must first call survey_nodes(). */
 static enum err add_warnings(struct image_job *get, const struct image *im)
 {
-    struct catalogue *c = get->job.daemon->images;
+    struct catalogue *c = get->job.daemon->fleet->images;
     const struct image_channel *local =
         catalogue_get_channel(c, get->name, get->moved);
     json_t *warnings = json_array();
@@ -307,7 +309,7 @@ static enum err add_warnings(struct image_job *get, const struct image *im)
     if (!get->has_moved || *get->channel.signature == '\0')
         warnings = warn_about_signature(warnings, c, get->name, &get->before);
     warnings = warn_about_replicas(
-        warnings, copies_survey(get->job.daemon->copies), im,
+        warnings, copies_survey(get->job.daemon->fleet->copies), im,
         catalogue_resolve(c, get->name, get->before.version,
                           &get->before.hash));
     return add_member(&get->text, "warnings", warn_about_pause(warnings, get));
@@ -325,8 +327,8 @@ bool image_catalogue_is_stale(const struct http_job *job)
 bool image_may_be_channel(const struct http_job *job, const char *name,
                           const char *word)
 {
-    return catalogue_check_channel(job->daemon->images, name, word, NULL) !=
-           ERR_CONFLICT;
+    return catalogue_check_channel(job->daemon->fleet->images, name, word,
+                                   NULL) != ERR_CONFLICT;
 }
 
 /* The version that a channel names, even if this node lacks its entry; or "". */
@@ -334,7 +336,7 @@ static const char *version_of_channel(const struct http_job *job,
                                       const char *name, const char *word)
 {
     const struct image_channel *ch =
-        catalogue_get_channel(job->daemon->images, name, word);
+        catalogue_get_channel(job->daemon->fleet->images, name, word);
 
     return ch != NULL ? ch->target.version : "";
 }
@@ -346,7 +348,7 @@ static bool has_missed_version(const struct http_job *job, const char *name,
     const char *version = version_of_channel(job, name, word);
 
     return *version != '\0' &&
-           catalogue_next_content(job->daemon->images, name, version,
+           catalogue_next_content(job->daemon->fleet->images, name, version,
                                   &(size_t){0}) == NULL &&
            (image_catalogue_is_stale(job) ||
             store_is_disk_full(job->node->store));
@@ -356,7 +358,7 @@ enum err image_resolve(struct http_job *job, const char *name, const char *word,
                        const struct channel_target *channel,
                        const struct image **out)
 {
-    struct catalogue *c = job->daemon->images;
+    struct catalogue *c = job->daemon->fleet->images;
     const struct image_channel *local = catalogue_get_channel(c, name, word);
     const char *version = channel->version;
     bool is_fixed;
@@ -411,12 +413,12 @@ static void describe_image(struct image_job *get, const struct image *local)
         image_channel_etag(&get->channel, get->etag);
     else
         image_version_etag(im, get->etag);
-    survey_nodes(copies_survey(get->job.daemon->copies));
+    survey_nodes(copies_survey(get->job.daemon->fleet->copies));
     e = add_image(&get->text, &get->job, im);
     if (e == ERR_OK)
         e = add_readers(&get->text, &get->job, im);
     if (e == ERR_OK)
-        e = add_boot_profile(&get->text, get->job.daemon->images, im);
+        e = add_boot_profile(&get->text, get->job.daemon->fleet->images, im);
     if (e == ERR_OK && im->signatures_len > 0)
         e = add_member(&get->text, "signatures", image_json_signatures(im));
     if (e == ERR_OK && get->is_channel)
@@ -462,7 +464,7 @@ static void get_synced(enum err e, void *arg)
     if (e == ERR_OK && !get->is_channel &&
         image_may_be_channel(&get->job, get->name, get->word)) {
         get->is_channel = true;
-        node_channels_get(d->channels, get->name, get->word,
+        node_channels_get(d->fleet->channels, get->name, get->word,
                           &get->is_unconfirmed, &get->channel, choose_image,
                           get);
     } else {
@@ -474,7 +476,7 @@ static void get_run(void *arg)
 {
     struct image_job *get = arg;
 
-    catalogue_sync(get->job.daemon->images, get_synced, get);
+    catalogue_sync(get->job.daemon->fleet->images, get_synced, get);
 }
 
 /* ---- on the loop: the list -------------------------------------------------------*/
@@ -526,7 +528,7 @@ static enum err add_item(struct image_list_job *list, const struct image *im)
 
     if (e == ERR_OK)
         e = add_member(&list->text, "replicas",
-                       json_replicas(list->job.daemon->copies, im));
+                       json_replicas(list->job.daemon->fleet->copies, im));
     if (e == ERR_OK && im->signatures_len > 0)
         e = image_add_signers(&list->text, im);
     if (e == ERR_OK && im->refusal != NULL)
@@ -548,7 +550,7 @@ static bool is_selected(const struct image_list_job *list,
 static size_t find_recent(const struct image_list_job *list,
                           const struct image *recent[static BRIEF_VERSIONS])
 {
-    struct catalogue *c = list->job.daemon->images;
+    struct catalogue *c = list->job.daemon->fleet->images;
     size_t total = 0;
 
     for (size_t at = catalogue_len(c); at-- > 0;) {
@@ -586,13 +588,13 @@ static bool is_notable(struct catalogue *c, size_t at,
 
 static enum err add_items(struct image_list_job *list)
 {
-    struct catalogue *c = list->job.daemon->images;
+    struct catalogue *c = list->job.daemon->fleet->images;
     const struct image *im, *last = NULL, *recent[BRIEF_VERSIONS] = {0};
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     size_t it = 0;
     enum err e = ERR_OK;
 
-    survey_nodes(copies_survey(list->job.daemon->copies));
+    survey_nodes(copies_survey(list->job.daemon->fleet->copies));
     if (list->is_brief)
         list->total = find_recent(list, recent);
     if (list->after[0] != '\0' && image_name_split(list->after, name, version))
@@ -648,7 +650,7 @@ static void list_run(void *arg)
 {
     struct image_list_job *list = arg;
 
-    catalogue_sync(list->job.daemon->images, list_synced, list);
+    catalogue_sync(list->job.daemon->fleet->images, list_synced, list);
 }
 
 static void list_release(void *arg)

@@ -11,6 +11,7 @@
 #include "server/api/network/transfers.h"
 #include "server/api/routes.h"
 #include "server/fleet/import/import_request.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -65,8 +66,8 @@ static void start_run(void *arg)
 
     if (start->deadline_ms != 0)
         start->options.deadline_ms = clock_wall_ms() + start->deadline_ms;
-    import_start(start->job.daemon->imports, start->request, &start->options,
-                 describe_transfer, start);
+    import_start(start->job.daemon->fleet->imports, start->request,
+                 &start->options, describe_transfer, start);
 }
 
 static void get_run(void *arg)
@@ -212,7 +213,7 @@ static json_t *read_request(struct json_in *in, bool is_image,
 {
     const struct call *c = in->call;
     const struct host_policy policy = {
-        .allowed_hosts = imports_allowed_hosts(c->daemon->imports),
+        .allowed_hosts = imports_allowed_hosts(c->daemon->fleet->imports),
         .is_listed_only = decide(c, false).verdict != ACL_ALLOWED};
     const char *url = json_in_text(in, "url");
     const char *checksum = json_in_text(in, "checksum");

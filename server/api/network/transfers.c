@@ -23,6 +23,7 @@
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/history.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/iroh_consent.h"
@@ -246,7 +247,7 @@ static void name_after_image(struct transfer_start_job *start,
  * file against its predecessor. Only this node knows which versions it has. */
 static void choose_base(struct transfer_start_job *start)
 {
-    struct catalogue *images = start->job.daemon->images;
+    struct catalogue *images = start->job.daemon->fleet->images;
     const struct transfer_request *rq = &start->request;
     const struct image *im = catalogue_find_hash(images, &rq->hash);
     struct store_successor file = {

@@ -13,6 +13,7 @@
 #include "server/fleet/configurations/configs.h"
 #include "server/fleet/kv/edit.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/fleet/rollout/rules.h"
 #include "server/http/json.h"
@@ -94,7 +95,8 @@ static void join_release(const struct rollout_change_job *j,
     const struct release_plan plan = {.timeout_ms = j->timeout_ms,
                                       .tolerance = j->view.terms.tolerance};
     const struct image *im =
-        rollout_rule_choose(rule, j->job.daemon->images, j->view.version).image;
+        rollout_rule_choose(rule, j->job.daemon->fleet->images, j->view.version)
+            .image;
     struct release *r = &rule->release;
 
     if (im == NULL)
@@ -124,7 +126,7 @@ static enum err edit_rule(struct kv_edit *x, struct slice old, struct buf *out)
         return ERR_OK;
     if (!exists && j->change == RULE_PATCH)
         return ERR_NOT_FOUND;
-    if (!exists && !has_space_for_rule(j->job.daemon->rollouts->rules)) {
+    if (!exists && !has_space_for_rule(j->job.daemon->fleet->rollouts->rules)) {
         err_set(&j->job.em, "A cluster can have at most %d rollouts of images.",
                 ROLLOUT_RULES_MAX);
         return refuse(j, PROBLEM_ROLLOUT_REFUSED);
@@ -151,7 +153,7 @@ static void on_rule_changed(struct kv_edit *x, enum err e)
 
 static enum err check_names(struct rollout_change_job *j)
 {
-    struct catalogue *c = j->job.daemon->images;
+    struct catalogue *c = j->job.daemon->fleet->images;
     struct rollout_rule *r = &j->view.rule;
     const struct image *im;
     bool is_version = false;
@@ -194,7 +196,7 @@ static void on_synced(enum err e, void *arg)
                          .done = on_rule_changed,
                          .receipt = receipt_prepare(&j->receipt, j->job.node)};
     rollout_rule_key(j->view.rule.name, j->view.rule.channel, j->edit.key);
-    kv_edit_start(&j->edit, node_kv_consensus(j->job.daemon->kv));
+    kv_edit_start(&j->edit, node_kv_consensus(j->job.daemon->fleet->kv));
 }
 
 static void rule_run(void *arg)
@@ -204,7 +206,7 @@ static void rule_run(void *arg)
     if (j->job.node->cluster.now == NULL)
         job_finish(&j->job, ERR_UNSUPPORTED);
     else
-        catalogue_sync(j->job.daemon->images, on_synced, j);
+        catalogue_sync(j->job.daemon->fleet->images, on_synced, j);
 }
 
 /* ---- configurations -------------------------------------------------------*/
@@ -253,7 +255,7 @@ static void stages_run(void *arg)
     j->stages.done = on_stages_changed;
     j->stages.receipt = receipt_prepare(&j->receipt, j->job.node);
     memcpy(j->stages.name, j->view.rule.name, sizeof j->stages.name);
-    configs_change(j->job.daemon->configs, &j->stages);
+    configs_change(j->job.daemon->fleet->configs, &j->stages);
 }
 
 /* ---- http -----------------------------------------------------------------*/

@@ -16,6 +16,7 @@
 #include "server/fleet/configurations/configs.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/kv/walk.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/release/reports.h"
 #include "server/fleet/rollout/channels.h"
 #include "server/fleet/rollout/rollouts.h"
@@ -93,7 +94,7 @@ static void on_record(enum err e, void *arg)
     const struct configuration *c;
 
     if ((e == ERR_OK || e == ERR_AGAIN) && job_is_open(&j->job)) {
-        c = configs_find(j->job.daemon->configs, j->view.rule.name);
+        c = configs_find(j->job.daemon->fleet->configs, j->view.rule.name);
         j->is_stale = e == ERR_AGAIN;
         j->view.revision = c != NULL ? c->key_revision : 0;
         e = c != NULL && c->stored.len > 0     ? ERR_OK
@@ -122,7 +123,7 @@ static void on_rule(struct kv_walk *w, enum err e)
     if (e == ERR_OK && j->view.revision == 0)
         e = ERR_NOT_FOUND;
     if (e == ERR_OK && job_is_open(&j->job))
-        node_channels_refresh(j->job.daemon->channels, j->view.rule.name,
+        node_channels_refresh(j->job.daemon->fleet->channels, j->view.rule.name,
                               &j->is_stale, start_poll, j);
     else
         start_poll(e, j);
@@ -137,20 +138,21 @@ static void read_from_leader(enum err e, void *arg)
     if (job_finish_early(&j->job, ERR_OK))
         return;
     if (*rule->channel == '\0') {
-        configs_refresh(j->job.daemon->configs, rule->name, true, on_record, j);
+        configs_refresh(j->job.daemon->fleet->configs, rule->name, true,
+                        on_record, j);
         return;
     }
     j->walk = (struct kv_walk){
         .source = KV_WALK_FRESHEST, .visit = take_rule, .done = on_rule};
     rollout_rule_key(rule->name, rule->channel, j->walk.prefix);
-    kv_walk_start(&j->walk, node_kv_consensus(j->job.daemon->kv));
+    kv_walk_start(&j->walk, node_kv_consensus(j->job.daemon->fleet->kv));
 }
 
 static void status_run(void *arg)
 {
     struct status_job *j = arg;
 
-    host_reports_refresh(j->job.daemon->reports, read_from_leader, j);
+    host_reports_refresh(j->job.daemon->fleet->reports, read_from_leader, j);
 }
 
 static void status_release(void *arg)
@@ -387,7 +389,7 @@ static void list_rules(enum err e, void *arg)
         return;
     j->json = json_array();
     for (size_t it = 0;
-         (rule = rollout_rules_next(d->rollouts->rules, &it)) != NULL;)
+         (rule = rollout_rules_next(d->fleet->rollouts->rules, &it)) != NULL;)
         if (caller_may_name(&j->job.caller, SCOPE_IMAGES_READ, rule->name))
             j->json = json_push(j->json, json_rollout_rule(d, rule));
     job_finish(&j->job, ERR_OK);
@@ -397,7 +399,7 @@ static void list_run(void *arg)
 {
     struct json_job *j = arg;
 
-    rollouts_refresh(j->job.daemon->rollouts, list_rules, j);
+    rollouts_refresh(j->job.daemon->fleet->rollouts, list_rules, j);
 }
 
 static void list_answered(struct call *c)

@@ -8,6 +8,7 @@
 #include "server/api/rollouts/warnings.h"
 #include "server/daemon.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/release/reports.h"
 #include "server/fleet/rollout/attendance.h"
 #include "server/fleet/rollout/config_status.h"
@@ -162,12 +163,12 @@ json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule)
 {
     struct rollout_status s = {.is_unknown =
                                    hosts_lacks_requested_state(d->hosts)};
-    json_t *out = image_status_read(d->rollouts, rule, "", &s) == ERR_OK
+    json_t *out = image_status_read(d->fleet->rollouts, rule, "", &s) == ERR_OK
                       ? json_summary(rule, &s, (struct release_terms){0},
                                      &(enum rollout_outcome){0})
                       : NULL;
 
-    out = json_merge(out, json_attendance(d->rollouts, rule, &s));
+    out = json_merge(out, json_attendance(d->fleet->rollouts, rule, &s));
     rollout_status_clear(&s);
     return out;
 }
@@ -199,13 +200,13 @@ static void on_confirmed(enum err e, const struct consensus_result *r,
         return;
     v->confirmation = NULL;
     v->is_confirmed =
-        e == ERR_OK && r->revision <= node_kv_revision(v->daemon->kv);
+        e == ERR_OK && r->revision <= node_kv_revision(v->daemon->fleet->kv);
 }
 
 /* A node that was cut off may have missed a rollback, so it must first catch up with the leader. */
 static void confirm_view(struct rollout_view *v)
 {
-    struct consensus *consensus = node_kv_consensus(v->daemon->kv);
+    struct consensus *consensus = node_kv_consensus(v->daemon->fleet->kv);
     struct consensus_info info;
 
     consensus_get_info(consensus, &info);
@@ -224,7 +225,7 @@ static void confirm_view(struct rollout_view *v)
 
 static enum err read_image(struct rollout_view *v, struct rollout_status *out)
 {
-    struct rollouts *r = v->daemon->rollouts;
+    struct rollouts *r = v->daemon->fleet->rollouts;
     enum err e;
 
     if (rollout_rules_include(r->rules, v->revision)) {
@@ -268,7 +269,7 @@ static json_t *json_fetched(const struct rollout_status *s)
 static enum err read_config(struct rollout_view *v, struct rollout_status *out)
 {
     const struct configuration *c =
-        configs_find(v->daemon->configs, v->rule.name);
+        configs_find(v->daemon->fleet->configs, v->rule.name);
     const struct follower_list *followers =
         follower_watch_read(v->watch, v->revision);
     enum err e;
@@ -283,7 +284,7 @@ static enum err read_config(struct rollout_view *v, struct rollout_status *out)
     }
     if (v->number == 0)
         v->number = c->stored.last;
-    e = config_status_read(v->daemon->rollouts, followers, c, out);
+    e = config_status_read(v->daemon->fleet->rollouts, followers, c, out);
     config_status_select(c, v->number, v->has_hash ? &v->hash : NULL, out);
     return e;
 }
@@ -294,7 +295,7 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
     json_t *targets = json_array();
     enum err e;
 
-    host_reports_refresh(v->daemon->reports, NULL, NULL);
+    host_reports_refresh(v->daemon->fleet->reports, NULL, NULL);
     confirm_view(v);
     e = is_image(&v->rule) ? read_image(v, &s) : read_config(v, &s);
     s.is_unconfirmed = !v->is_confirmed;
@@ -311,8 +312,9 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
                                  "confirmed", (int)v->is_confirmed, "warnings",
                                  json_rollout_warnings(&s)));
     if (is_image(&v->rule)) {
-        out->json = json_merge(
-            out->json, json_attendance(v->daemon->rollouts, &v->rule, &s));
+        out->json =
+            json_merge(out->json, json_attendance(v->daemon->fleet->rollouts,
+                                                  &v->rule, &s));
         out->json = json_merge(out->json, json_fetched(&s));
         rule_etag(&v->rule, out->etag);
     } else {
@@ -327,9 +329,10 @@ enum err view_open(struct rollout_view *v, struct daemon *d,
                    void (*changed)(void *arg), void *arg)
 {
     v->daemon = d;
-    return is_image(&v->rule) ? ERR_OK
-                              : follower_watch_new(d->rollouts, v->rule.name,
-                                                   changed, arg, &v->watch);
+    return is_image(&v->rule)
+               ? ERR_OK
+               : follower_watch_new(d->fleet->rollouts, v->rule.name, changed,
+                                    arg, &v->watch);
 }
 
 void view_close(struct rollout_view *v)

@@ -11,6 +11,7 @@
 #include "server/api/network/transfers.h"
 #include "server/api/trust.h"
 #include "server/findings/tasks.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "store/cache_stats.h"
 #include "store/store.h"
@@ -326,8 +327,8 @@ static bool is_miss(const struct daemon *d, const struct transfer_info *t)
 {
     return t->err == ERR_NOT_FOUND && t->keep == TRANSFER_KEEP_CACHE &&
            t->priority == PRIORITY_HIGH && t->deadline_ms == 0 &&
-           t->import == NULL && !t->size_known && d->images != NULL &&
-           catalogue_find_hash(d->images, &t->hash) == NULL;
+           t->import == NULL && !t->size_known && d->fleet->images != NULL &&
+           catalogue_find_hash(d->fleet->images, &t->hash) == NULL;
 }
 
 static void on_transfer(const struct transfer_info *info, void *arg)

@@ -15,6 +15,7 @@
 #include "server/api/status/event_feed.h"
 #include "server/api/status/sse.h"
 #include "server/findings/tasks.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -494,7 +495,7 @@ static void request_view(struct events *ev, const struct event_sink *sink)
     if (listens_to(sink, 1u << EVENT_PEER))
         fleet_view_request_links(d->node);
     if (listens_to(sink, of_reports))
-        rollouts_refresh(d->rollouts, NULL, NULL);
+        rollouts_refresh(d->fleet->rollouts, NULL, NULL);
 }
 
 void events_request_view(struct events *ev)

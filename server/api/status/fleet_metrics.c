@@ -5,6 +5,7 @@
 
 #include "server/daemon.h"
 #include "server/fleet/configurations/replicas.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/fleet/rollout/rules.h"
 
@@ -12,7 +13,7 @@
 
 void fleet_metrics_refresh(struct findings *job, job_fn *next)
 {
-    const struct rollouts *r = job->stats.job.daemon->rollouts;
+    const struct rollouts *r = job->stats.job.daemon->fleet->rollouts;
 
     /* Only the metrics of image rollouts depend on the reports of other hosts. */
     if (r != NULL && rollout_rules_next(r->rules, &(size_t){0}) == NULL) {
@@ -27,18 +28,18 @@ static void count_configs(struct fleet_metrics *f, struct daemon *d)
 {
     const struct configuration *c;
 
-    f->config_failures = d->config_failures;
-    if (d->config_followers != NULL)
-        f->followers = config_followers_count(d->config_followers);
-    if (d->config_replicas == NULL)
+    f->config_failures = d->fleet->config_failures;
+    if (d->fleet->config_followers != NULL)
+        f->followers = config_followers_count(d->fleet->config_followers);
+    if (d->fleet->config_replicas == NULL)
         return;
-    config_replicas_survey(d->config_replicas);
-    for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;) {
+    config_replicas_survey(d->fleet->config_replicas);
+    for (size_t it = 0; (c = configs_next(d->fleet->configs, &it)) != NULL;) {
         struct config_replica_count count;
 
         if (c->record.len == 0)
             continue;
-        count = config_replicas_count(d->config_replicas, c,
+        count = config_replicas_count(d->fleet->config_replicas, c,
                                       &c->record.at[c->record.current].hash);
         f->configs++;
         f->short_configs += count.online < count.wanted;
@@ -61,7 +62,7 @@ static void count_rollouts(struct fleet_metrics *f, const struct rollouts *r)
 void fleet_metrics_read(struct fleet_metrics *f, struct daemon *d)
 {
     count_configs(f, d);
-    count_rollouts(f, d->rollouts);
+    count_rollouts(f, d->fleet->rollouts);
 }
 
 /* ---- images -------------------------------------------------------------*/

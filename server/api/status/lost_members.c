@@ -11,6 +11,7 @@
 #include "server/daemon.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/kv/kv.h"
+#include "server/fleet/modules.h"
 #include "server/node/node.h"
 
 #define RECONNECT_MS 2000 /* a member that returns in this time is not lost */
@@ -58,9 +59,9 @@ static enum leadership find_leader(const struct daemon *d)
 {
     struct consensus_info raft;
 
-    if (d->kv == NULL)
+    if (d->fleet->kv == NULL)
         return LEADER_NONE;
-    consensus_get_info(node_kv_consensus(d->kv), &raft);
+    consensus_get_info(node_kv_consensus(d->fleet->kv), &raft);
     if (!raft.has_leader || !hosts_is_online(d->hosts, &raft.leader))
         return LEADER_NONE;
     return node_id_equal(&raft.leader, &d->node->key.id) ? LEADER_SELF

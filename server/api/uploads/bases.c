@@ -22,6 +22,7 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
+#include "server/fleet/modules.h"
 #include "server/http/body.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -200,7 +201,7 @@ static const struct image *next_version(const struct upload_base_job *j,
     const struct image *im;
 
     do
-        im = catalogue_next(j->job.daemon->images, it);
+        im = catalogue_next(j->job.daemon->fleet->images, it);
     while (im != NULL && strcmp(im->name, j->name) != 0);
     return im;
 }
@@ -285,15 +286,15 @@ static void on_catalogue_synced(enum err e, void *arg)
     j->hash = im->hash;
     j->may_fetch = !node_is_consumer(j->job.node, &j->job.node->key.id) &&
                    is_worth_fetching(j, im->allocated);
-    catalogue_find_base(j->job.daemon->images, j->job.node->store, &im->hash,
-                        im, on_local_version, j);
+    catalogue_find_base(j->job.daemon->fleet->images, j->job.node->store,
+                        &im->hash, im, on_local_version, j);
 }
 
 static void image_run(void *arg)
 {
     struct upload_base_job *j = arg;
 
-    catalogue_sync(j->job.daemon->images, on_catalogue_synced, j);
+    catalogue_sync(j->job.daemon->fleet->images, on_catalogue_synced, j);
 }
 
 /* ---- on the loop: files -------------------------------------------------------*/

@@ -27,6 +27,7 @@
 #include "server/api/routes.h"
 #include "server/api/uploads/bases.h"
 #include "server/api/uploads/tus_metadata.h"
+#include "server/fleet/modules.h"
 #include "server/http/body.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
@@ -139,8 +140,8 @@ static enum err check_catalogue(const struct tus_job *j)
 {
     const struct upload_target *target = &j->request.target;
     bool is_version = false;
-    const struct image *im = catalogue_find(j->job.daemon->images, j->image,
-                                            j->version, &is_version);
+    const struct image *im = catalogue_find(j->job.daemon->fleet->images,
+                                            j->image, j->version, &is_version);
 
     if (strcmp(j->version, IMAGE_LATEST) == 0 || (im != NULL && !is_version))
         return ERR_CONFLICT;
@@ -168,7 +169,7 @@ static void create_image_run(void *arg)
 {
     struct tus_job *j = arg;
 
-    catalogue_sync(j->job.daemon->images, on_catalogue_synced, j);
+    catalogue_sync(j->job.daemon->fleet->images, on_catalogue_synced, j);
 }
 
 static struct resumable *next_visible(const struct tus_job *j,

@@ -8,7 +8,7 @@
 
 enum trouble { NONE, SLOW, KILLED, READERS };
 
-struct fleet {
+struct fleet_case {
     size_t nodes;
     uint64_t bytes, mbit;
     uint64_t holder_mbit; /* 0: as the others */
@@ -23,12 +23,13 @@ struct outcome {
 
 static struct world world;
 
-static bool is_troubled(const struct fleet *f, size_t node)
+static bool is_troubled(const struct fleet_case *f, size_t node)
 {
     return (f->trouble == SLOW || f->trouble == KILLED) && node % 5 == 3;
 }
 
-static void run_once(const struct fleet *f, uint64_t seed, struct outcome *sum)
+static void run_once(const struct fleet_case *f, uint64_t seed,
+                     struct outcome *sum)
 {
     uint64_t copy_us = f->bytes * 8 / f->mbit, last_us = 0, read_us = 0,
              sent = 0, sources = 0;
@@ -73,7 +74,7 @@ static void run_once(const struct fleet *f, uint64_t seed, struct outcome *sum)
     world_clear(&world);
 }
 
-static struct outcome run(struct fleet f)
+static struct outcome run(struct fleet_case f)
 {
     struct outcome o = {0};
 
@@ -85,13 +86,13 @@ static struct outcome run(struct fleet f)
     return o;
 }
 
-static struct fleet rack(enum trouble trouble)
+static struct fleet_case rack(enum trouble trouble)
 {
-    return (struct fleet){.nodes = 32,
-                          .bytes = 30 * MIB,
-                          .mbit = 20,
-                          .trouble = trouble,
-                          .seeds = 2};
+    return (struct fleet_case){.nodes = 32,
+                               .bytes = 30 * MIB,
+                               .mbit = 20,
+                               .trouble = trouble,
+                               .seeds = 2};
 }
 
 TEST(fleet, the_holder_sends_about_one_copy)
@@ -140,7 +141,7 @@ TEST(fleet, a_piece_that_the_holder_has_lost_comes_from_another_source)
 
 TEST(fleet, a_fast_holder_is_not_held_back)
 {
-    struct fleet f = rack(NONE);
+    struct fleet_case f = rack(NONE);
 
     f.holder_mbit = 1000;
     CHECK(run(f).time <= 1.25);
@@ -149,9 +150,9 @@ TEST(fleet, a_fast_holder_is_not_held_back)
 /* With FIRN_FULL_SIZE, 300 nodes fetch 1 GB at 1 Gbit/s, which takes a minute. */
 TEST(fleet, a_large_fleet_takes_little_longer_than_one_node)
 {
-    struct fleet usual = {
+    struct fleet_case usual = {
         .nodes = 101, .bytes = 64 * MIB, .mbit = 64, .seeds = 1};
-    struct fleet full = {
+    struct fleet_case full = {
         .nodes = 301, .bytes = 1000000000, .mbit = 1000, .seeds = 1};
     struct outcome o = run(getenv("FIRN_FULL_SIZE") != NULL ? full : usual);
 
