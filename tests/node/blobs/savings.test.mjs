@@ -67,8 +67,11 @@ describe('the figures of a transfer', { concurrency: true }, () => {
     assert.equal(done.remaining_s, null);
     assertAddsUp(done, OVERHEAD);
     assert.deepEqual(await countersOf(node), figuresOf(done));
-    const received = await node.metric('firn_quic_bytes_total{direction="in"}');
-    assert.ok(received >= done.bytes_wire && received < 2 * DATA, `${received}`);
+    const received = await until('the transport threads have reported their bytes', async () => {
+      const bytes = await node.metric('firn_quic_bytes_total{direction="in"}');
+      return bytes >= done.bytes_wire && bytes;
+    });
+    assert.ok(received < 2 * DATA, `${received}`);
     await until('the traffic counts the compressed data', async () =>
       (await node.api('GET', '/transfers/stats')).totals.in ===
         SIZE - done.saved_zeros - done.saved_compression);
