@@ -98,7 +98,6 @@ struct firn_node;
  *     transfers.max_attempts=2           firn_get() fails after some seconds without a peer
  *     store.max_open=64
  *     node.name                          the name in the member list, or that of the program
- *     cluster.max_feature_level          the level in the member list
  *     cluster.secret                     none: without a member list, the node has no cluster
  *
  * On failure `*node` is NULL:

@@ -113,8 +113,6 @@ static enum err invent_secret(struct config *c, struct errmsg *em)
     return set(c, "cluster.secret", secret, em);
 }
 
-/* The feature level must not rise: the directory's firnd may be older than the library, or may
- * have a limit in its own settings. */
 static enum err set_member_defaults(struct config *c,
                                     const struct members *list,
                                     struct errmsg *em)
@@ -123,9 +121,6 @@ static enum err set_member_defaults(struct config *c,
     char path[PATH_MAX + 8];
     struct key key;
 
-    if (c->origin[config_find("cluster.max_feature_level")].source ==
-        CONFIG_DEFAULT)
-        c->cluster_max_feature_level = members_level(list);
     snprintf(path, sizeof path, "%s/key", c->data_dir);
     /* node_open() reports an unreadable key. */
     if (key_load(path, &key, NULL) == ERR_OK) {

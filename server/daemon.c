@@ -37,6 +37,7 @@
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
 #include "server/node/deferred_save.h"
+#include "server/node/migrate/member_list.h"
 #include "server/node/stop_stage.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
@@ -92,6 +93,7 @@ static void on_tick(struct timer *t, void *arg)
         heap_trim();
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
+    migrate_member_list(d->node);
     watch_status_tick(d);
     diag_look(d->diag);
     fleet_events_tick(d->fleet_events);
@@ -209,6 +211,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
                  "%s is starting after an unclean shutdown: the node crashed "
                  "or was killed, or its machine lost power",
                  hosts_name(d->hosts, &d->node->key.id));
+    if (e == ERR_OK)
+        migrate_member_list(d->node);
     if (e == ERR_OK)
         e = log_exchanges_new(d->node, &d->log_exchanges);
     if (e == ERR_OK)

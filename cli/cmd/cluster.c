@@ -1081,7 +1081,7 @@ static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
     json_auto_t *cluster = NULL, *report = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
     bool has_report = api_u64(json_object_get(cluster, "feature_level"),
-                              "current", 0) >= FEATURE_LEVEL_DIGESTS;
+                              "current", 0) >= FEATURE_LEVEL;
     struct path p;
 
     path_start(&p, CLUSTER_PATH "/recover");

@@ -7,6 +7,7 @@
 
 #include "base/base64.h"
 #include "base/buf.h"
+#include "base/hex.h"
 #include "base/rng.h"
 #include "base/secret_file.h"
 #include "base/text.h"
@@ -17,8 +18,6 @@ static const char join_command[] = "firnclusterjoin"; /* without white space */
 static const char founder_prefix[] = "founder";
 
 enum { CODE_ADDRS = 1, CODE_HOSTS, CODE_RELAY }; /* the versions of a code */
-/* The limit of releases before 0.7.0, which must be able to read a code without a relay. */
-#define PLAIN_CODE_SIZE 256
 #define FOUNDER_VERSION 1
 
 /* ---- writing ------------------------------------------------------------*/
@@ -215,8 +214,7 @@ void join_code_key(const struct join_code *c, struct key *out)
     struct hash seed;
     char hex[2 * JOIN_SEED_LEN + 1];
 
-    for (size_t i = 0; i < JOIN_SEED_LEN; i++)
-        snprintf(hex + 2 * i, 3, "%02x", c->seed[i]);
+    hex_format(c->seed, JOIN_SEED_LEN, hex);
     cluster_key(hex, "code", "", &seed);
     key_from_seed(seed.b, out);
     explicit_bzero(hex, sizeof hex);
@@ -227,9 +225,7 @@ bool join_code_format(const struct join_code *c,
                       char out[static JOIN_CODE_SIZE])
 {
     struct buf b;
-    size_t size =
-        version_of(c) == CODE_RELAY ? JOIN_CODE_SIZE : PLAIN_CODE_SIZE;
-    bool ok = begin_text(&b, code_prefix, size) && put_code(&b, c);
+    bool ok = begin_text(&b, code_prefix, JOIN_CODE_SIZE) && put_code(&b, c);
 
     return end_text(&b, ok, code_prefix, out);
 }

@@ -37,11 +37,9 @@ struct join_code {
     uint8_t seed[JOIN_SEED_LEN];
     struct addr addrs[JOIN_ADDRS]; /* addresses of members */
     size_t addrs_len;
-    /* Host names of members. Released versions cannot parse a code that has any. */
-    struct join_host hosts[JOIN_ADDRS];
+    struct join_host hosts[JOIN_ADDRS]; /* host names of members */
     size_t hosts_len;
-    /* The URL of the iroh relay of the member `inviter`, in printable ASCII; "": none. Releases
-     * before 0.7.0 cannot parse a code that has one. */
+    /* The URL of the iroh relay of the member `inviter`, in printable ASCII; "": none. */
     char relay[JOIN_RELAY_SIZE];
     struct node_id inviter;
 };
@@ -64,8 +62,7 @@ struct founder_secret {
     uint8_t key_seed[KEY_SEED_LEN]; /* of the node `code.founder` */
     struct join_code code;          /* admits permanent members */
     bool has_ephemeral;
-    bool has_consumer,
-        consumer_replaces; /* releases before 0.6.0 reject these */
+    bool has_consumer, consumer_replaces;
     uint8_t ephemeral_seed[JOIN_SEED_LEN], consumer_seed[JOIN_SEED_LEN];
     uint64_t expires_ms; /* of all invitations; wall clock */
     char name[CLUSTER_NAME_MAX + 1];

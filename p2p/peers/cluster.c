@@ -40,7 +40,6 @@ bool cluster_is_foreign(const struct peers *p, const struct node_id *id)
  * the cluster, because each batch costs every consumer an evaluation and a write of its list. */
 #define BATCH_MEMBERS 16
 #define BATCH_PER_MEMBER_MS UINT64_C(25)
-/* A consumer of 0.8.0 returns the admissions to a member that has sent it none for 20 s. */
 #define BATCH_MAX_MS 15000
 /* No frame is added to a larger backlog, so that the other frames have space. */
 #define BACKLOG_MAX (NODE_BACKLOG_MAX / 4)
@@ -272,9 +271,6 @@ void cluster_hear(struct link *l, const struct node_frame *f)
 {
     struct peers *p = l->peers;
     struct members *m = p->cfg.members;
-    const struct core_conn *conn = core_conn(p->core, l->number);
-    bool has_summaries =
-        conn != NULL && (conn->capabilities & NODE_CAP_SUMMARY) != 0;
     enum node_members_part part;
     struct slice records;
     struct hash sum;
@@ -289,8 +285,7 @@ void cluster_hear(struct link *l, const struct node_frame *f)
     member_traffic_add(m, &l->id, f->len);
     l->sync.is_screened = members_is_consumer(m, &l->id);
     set_batching(l);
-    e = member_sync_receive(&l->sync, m, f, has_summaries, peers_now(p),
-                            clock_wall_ms());
+    e = member_sync_receive(&l->sync, m, f, peers_now(p), clock_wall_ms());
     if (l->sync.refused > 0 && p->cfg.records_refused != NULL)
         p->cfg.records_refused(&l->id, p->cfg.members_arg);
     if (e == ERR_PROTO)

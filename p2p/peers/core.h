@@ -42,7 +42,6 @@ struct core_config {
     const char *agent;     /* "firn/0.1.0" */
     const char *site;      /* where we stand; borrowed. NULL: not told */
     const char *relay;     /* URL of our iroh relay; borrowed. May be NULL */
-    uint32_t level_limit;  /* published: the highest feature level allowed */
     struct hash cluster;   /* cluster_key(secret, "member", "") */
     bool is_open;          /* there is no secret */
     const struct members
@@ -172,6 +171,7 @@ enum core_news {
     CORE_NEWS_ADDRESSES,  /* it has a new address */
     CORE_NEWS_MEMBER,     /* is_member changed */
     CORE_NEWS_CLONES,     /* two nodes with its key are running */
+    CORE_NEWS_OUTDATED,   /* it is refused, because its version is too old */
     CORE_NEWS_FORGOTTEN
 };
 
@@ -245,6 +245,8 @@ const struct holders *core_holders(const struct core *c);
  * with a delay of up to about a second. */
 bool core_is_reachable(const struct core *c, const struct node_id *id);
 bool core_is_banned(const struct core *c, const struct node_id *id);
+/* See peer.is_outdated. */
+bool core_is_outdated(const struct core *c, const struct node_id *id);
 /* Is this another member? With cluster.secret: has it not been shown to be a non-member? */
 bool core_may_be_member(const struct core *c, const struct node_id *id);
 /* With cluster.secret and more peers than links: is this a node that may be a member, but that has

@@ -61,7 +61,8 @@ bool core_may_be_member(const struct core *c, const struct node_id *id)
     const struct core_peer *cp = core_find(c, id);
 
     if (c->cfg.is_open || node_id_equal(id, &c->self) ||
-        core_is_foreign(c, &c->self) || core_is_banned(c, id))
+        core_is_foreign(c, &c->self) || core_is_banned(c, id) ||
+        core_is_outdated(c, id))
         return false;
     if (c->cfg.members != NULL)
         return members_has(c->cfg.members, id);
@@ -151,7 +152,6 @@ void core_promote_links(struct core *c)
             continue;
         conn->is_temporary = false;
         core_update_state(c, conn->peer);
-        if (conn->capabilities & NODE_CAP_RECORDS)
-            core_offer_all(c, conn);
+        core_offer_all(c, conn);
     }
 }

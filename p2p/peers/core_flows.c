@@ -155,8 +155,7 @@ bool core_awaits_flows(const struct core *c, uint64_t now)
 
 static bool carries_flows(const struct core *c, const struct core_conn *conn)
 {
-    return (conn->capabilities & NODE_CAP_RECORDS) != 0 &&
-           !conn->is_temporary && core_may(c, conn, PEER_SEES_GRAPH);
+    return !conn->is_temporary && core_may(c, conn, PEER_SEES_GRAPH);
 }
 
 bool core_requests_flows(const struct core *c, const struct core_conn *conn)

@@ -43,10 +43,7 @@ struct core_conn *core_query_link(const struct core *c,
     const struct core_peer *cp = core_find(c, id);
     struct core_conn *conn = cp != NULL ? core_conn(c, cp->p.conn) : NULL;
 
-    return conn != NULL && (conn->capabilities & NODE_CAP_QUERY) != 0 &&
-                   core_may(c, conn, PEER_SEES_NAMES)
-               ? conn
-               : NULL;
+    return conn != NULL && core_may(c, conn, PEER_SEES_NAMES) ? conn : NULL;
 }
 
 static void send_report(struct core *c, uint64_t conn_number, uint64_t request,

@@ -221,19 +221,12 @@ static bool add_request(struct core *c, const struct core_event *e)
     return true;
 }
 
-static bool has_blobs(const struct core_conn *conn)
-{
-    return (conn->capabilities & NODE_CAP_HAVE) != 0;
-}
-
 bool core_takes_question(const struct core *c, const struct core_conn *conn,
                          enum node_msg_type type)
 {
-    if (type == NODE_MSG_HAVE_ASK)
-        return has_blobs(conn);
-    return (conn->capabilities & NODE_CAP_FIND) != 0 &&
-           core_may(c, conn, PEER_SEES_NAMES) &&
-           !core_is_consumer(c, &conn->peer->p.id);
+    return type == NODE_MSG_HAVE_ASK ||
+           (core_may(c, conn, PEER_SEES_NAMES) &&
+            !core_is_consumer(c, &conn->peer->p.id));
 }
 
 /* A few leaves that have announced the blob are asked. A lookup asks the others if no full member has
@@ -273,8 +266,7 @@ void core_on_ask_have(struct core *c, const struct core_event *e)
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
         size_t begin = core_begin(c);
 
-        if (!has_blobs(conn) || conn->is_spared ||
-            (e->conn != 0 && conn != only))
+        if (conn->is_spared || (e->conn != 0 && conn != only))
             continue;
         core_send(
             c, conn, begin,
@@ -300,8 +292,7 @@ static void send_announce(struct core *c, const struct node_have *haves,
         size_t n = is_filtered ? large_len : len;
         size_t begin = core_begin(c);
 
-        if (n > 0 && has_blobs(conn) &&
-            core_may(c, conn, PEER_SEES_ANNOUNCEMENTS))
+        if (n > 0 && core_may(c, conn, PEER_SEES_ANNOUNCEMENTS))
             core_send(c, conn, begin,
                       node_write_announce(&c->out->bytes,
                                           is_filtered ? large : haves, n));

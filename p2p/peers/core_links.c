@@ -620,7 +620,7 @@ static void change_cluster(struct core *c, const struct core_cluster *to)
     LIST_FOREACH (it, tmp, &c->links) {
         struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
 
-        if (conn->is_closing || !(conn->capabilities & NODE_CAP_MEMBER))
+        if (conn->is_closing)
             continue;
         send_member(c, conn);
         check_proof(c, conn->peer);
@@ -770,10 +770,34 @@ static void take_later_hello(struct core *c, struct core_conn *conn,
 
     take_hello(c, conn->peer, h);
     conn->capabilities ^= change;
-    if ((change & h->capabilities) != 0 &&
-        (conn->capabilities & NODE_CAP_RECORDS) && !conn->is_temporary)
+    if ((change & h->capabilities) != 0 && !conn->is_temporary)
         core_offer_all(c, conn);
     core_read_flow_hops(c, conn, h->capabilities);
+}
+
+/* A member's other connections end too. A non-member's are those of a guest with a ticket. */
+static void refuse_outdated(struct core *c, struct core_conn *conn,
+                            const struct node_hello *h)
+{
+    struct core_peer *cp = conn->peer;
+
+    take_hello(c, cp, h);
+    if (!cp->p.is_outdated)
+        core_notify(c, cp, CORE_NEWS_OUTDATED);
+    cp->p.is_outdated = true;
+    c->is_reachable_stale = true;
+    revoke_proof(c, cp);
+    core_close(c, conn, NODE_CLOSE_OUTDATED);
+    if (c->cfg.members != NULL)
+        core_close_all(c, cp, NODE_CLOSE_OUTDATED);
+    lose_peer(c, cp, ERR_UNSUPPORTED, PEER_OUTDATED_REASON);
+}
+
+bool core_is_outdated(const struct core *c, const struct node_id *id)
+{
+    const struct core_peer *cp = core_find(c, id);
+
+    return cp != NULL && cp->p.is_outdated;
 }
 
 void core_on_hello(struct core *c, struct core_conn *conn,
@@ -788,6 +812,11 @@ void core_on_hello(struct core *c, struct core_conn *conn,
             take_later_hello(c, conn, h);
         return;
     }
+    if (peer_agent_is_outdated(h->agent.ptr, h->agent.len)) {
+        refuse_outdated(c, conn, h);
+        return;
+    }
+    cp->p.is_outdated = false;
     conn->session = h->session;
     conn->capabilities = h->capabilities;
     conn->is_temporary |= (h->capabilities & NODE_CAP_TEMPORARY) != 0;
@@ -812,9 +841,8 @@ void core_on_hello(struct core *c, struct core_conn *conn,
         c->has_unwanted = true;
     }
     core_update_state(c, cp);
-    if (conn->capabilities & NODE_CAP_MEMBER)
-        send_member(c, conn);
-    if ((conn->capabilities & NODE_CAP_RECORDS) && !conn->is_temporary)
+    send_member(c, conn);
+    if (!conn->is_temporary)
         core_offer_all(c, conn);
     core_read_flow_hops(c, conn, h->capabilities);
 }

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "peers/core_int.h"
 #include "peers/lookup_tree.h"
@@ -75,7 +74,7 @@ struct lookup_target {
     unsigned asks;      /* direct queries so far */
     unsigned waits;     /* times that it entered TARGET_DIALLING */
     unsigned failures;  /* rounds in which its parent did not reach it */
-    bool is_likely, is_in_graph, takes_query, was_dialled;
+    bool is_likely, is_in_graph, was_dialled;
 };
 
 struct core_lookup {
@@ -337,17 +336,6 @@ void core_lookup_response(struct core *c, struct core_conn *conn,
 
 /* ---- the tree -----------------------------------------------------------*/
 
-/* Every version that supports this feature level accepts QUERY. */
-static bool takes_query(struct core *c, const struct node_id *id)
-{
-    struct record_key key = {*id, RECORD_LINKS};
-    const struct records_entry *r = records_get(c->records, &key);
-
-    return r != NULL &&
-           record_read_links(&r->record, c->links_body) == ERR_OK &&
-           c->links_body->level >= FEATURE_LEVEL_FLEET;
-}
-
 static void read_graph(struct core *c, struct core_lookup *l)
 {
     if (core_topology(c, c->now, &l->graph) != ERR_OK)
@@ -362,7 +350,6 @@ static void read_graph(struct core *c, struct core_lookup *l)
             core_is_out_of_view(c, &n->id))
             continue;
         t->is_in_graph = true;
-        t->takes_query = takes_query(c, &n->id);
     }
 }
 
@@ -433,7 +420,7 @@ static void start_round(struct core *c, struct core_lookup *l)
         bool is_usable;
 
         m->is_linked = core_query_link(c, &m->id) != NULL;
-        is_usable = m->is_linked || t->takes_query || core_is_leaf(c, &m->id);
+        is_usable = m->is_linked || t->is_in_graph || core_is_leaf(c, &m->id);
         m->is_wanted = is_usable && is_due(c, l, i);
         /* A link that has not responded may be dead. */
         m->may_forward =

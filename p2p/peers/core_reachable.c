@@ -42,7 +42,8 @@ static enum err visit_leaves(const struct core *c, struct reach_search *s,
             NULL)
         return ERR_OK;
     while (e == ERR_OK && (m = members_next(c->cfg.members, &it)) != NULL)
-        if (records_has_leaf(c->records, &of, &m->id))
+        if (records_has_leaf(c->records, &of, &m->id) &&
+            !core_is_outdated(c, &m->id))
             e = visit(s, &m->id);
     return e;
 }
@@ -70,7 +71,8 @@ static enum err run_search(struct core *c, struct reach_search *s)
         e = visit_leaves(c, s, s->queue[at]);
         core_read_links_of(c, &s->queue[at], c->links_body);
         for (size_t i = 0; e == ERR_OK && i < c->links_body->len; i++)
-            e = visit(s, &c->links_body->links[i].to);
+            if (!core_is_outdated(c, &c->links_body->links[i].to))
+                e = visit(s, &c->links_body->links[i].to);
     }
     return e;
 }

@@ -20,7 +20,6 @@
 
 #include "base/array.h"
 #include "base/byte_order.h"
-#include "base/feature_level.h"
 #include "peers/core_int.h"
 #include "peers/stall.h"
 
@@ -285,11 +284,6 @@ static bool takes_kind(const struct core *c, uint8_t kind)
            (kind == RECORD_ADDRESSES && c->cfg.is_exchange_on);
 }
 
-static bool has_records(const struct core_conn *conn)
-{
-    return (conn->capabilities & NODE_CAP_RECORDS) != 0 && !conn->is_temporary;
-}
-
 static void send_offers(struct core *c, const struct core_conn *conn,
                         const struct node_offer *offers, size_t len)
 {
@@ -408,7 +402,7 @@ static void spread_record(struct core *c, const struct record_key *key,
     LIST_FOREACH (it, tmp, &c->links) {
         struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
 
-        if (!has_records(conn) ||
+        if (conn->is_temporary ||
             !core_passes_record(c, conn, key, is_of_leaf) ||
             node_id_equal(&conn->peer->p.id, &key->origin) ||
             (ask != NULL &&
@@ -551,10 +545,17 @@ static void use_addresses(struct core *c, const struct record *r)
 {
     struct record_addresses a;
     struct core_event e = {.kind = CORE_SEEN, .source = PEER_SOURCE_EXCHANGE};
+    struct core_peer *cp = core_find(c, &r->key.origin);
 
     if (r->key.kind != RECORD_ADDRESSES ||
         record_read_addresses(r, &a) != ERR_OK)
         return;
+    /* An upgraded member may never link to this node, and so never send it a HELLO. */
+    if (cp != NULL && cp->p.is_outdated &&
+        !peer_agent_is_outdated(a.agent, strlen(a.agent))) {
+        cp->p.is_outdated = false;
+        c->is_reachable_stale = true;
+    }
     e.node = &a.node;
     e.name = a.name;
     e.agent = a.agent;
@@ -591,7 +592,7 @@ static uint64_t sum_facts(const struct core *c, const struct record_key *key)
     core_read_links_of(c, &key->origin, c->links_body);
     sum = mix_bytes(sum, (const uint8_t *)b->site, strlen(b->site));
     sum = mix_bytes(sum, r->services.ptr, r->services.len);
-    sum += (b->bytes >> 20 << 16) + (b->level << 8) + b->level_limit;
+    sum += b->bytes >> 20 << 16;
     /* The order of the links has no meaning. */
     for (size_t i = 0; i < b->len; i++)
         sum += mix_bytes(1, b->links[i].to.b, NODE_ID_LEN);
@@ -768,8 +769,6 @@ static void gather_links(struct core *c, struct record_links *b)
     b->has_cache = true;
     b->cache = c->cache;
     b->services = (struct slice){c->services.ptr, c->services.len};
-    b->level = FEATURE_LEVEL_MAX;
-    b->level_limit = c->cfg.level_limit;
     memcpy(b->site, c->site, sizeof b->site);
     b->len = 0;
     for (size_t i = 0; i < c->table_len; i++) {

@@ -382,10 +382,18 @@ static void greet_self(struct link *l)
     clones_greet(l);
 }
 
+static bool carries_blobs(const char *alpn)
+{
+    return strstr(alpn, "/iroh-bytes/") == alpn ||
+           strstr(alpn, "/firn/bytes/") == alpn ||
+           strstr(alpn, "/firn/blobs/") == alpn;
+}
+
 void link_opened(struct conn *c, void *arg)
 {
     struct peers *p = arg;
     bool is_self = node_id_equal(conn_peer(c), &p->cfg.key->id);
+    bool is_outdated;
     struct link *l;
 
     if (is_self && strcmp(conn_alpn(c), NODE_ALPN) != 0)
@@ -418,6 +426,15 @@ void link_opened(struct conn *c, void *arg)
         conn_close(c, NODE_CLOSE_REMOVED, "it is not a member of this cluster");
         return;
     }
+    /* A control connection shows whether the member has been upgraded. Tickets keep working. */
+    is_outdated = strcmp(conn_alpn(c), NODE_ALPN) != 0 &&
+                  p->cfg.members != NULL &&
+                  core_is_outdated(p->core, conn_peer(c));
+    if (is_outdated && !carries_blobs(conn_alpn(c))) {
+        conn_close(c, NODE_CLOSE_OUTDATED,
+                   node_close_text(NODE_CLOSE_OUTDATED));
+        return;
+    }
     l = new_link(p, c);
     if (l == NULL) {
         conn_close(c, NODE_CLOSE_BYE, err_text(ERR_NOMEM));
@@ -433,8 +450,8 @@ void link_opened(struct conn *c, void *arg)
         return;
     }
     /* The other protocols have rules of their own, and the core need not know. */
-    if (cluster_is_foreign(p, &l->id) &&
-        (l->is_node || core_peer(p->core, &l->id) == NULL)) {
+    if (is_outdated || (cluster_is_foreign(p, &l->id) &&
+                        (l->is_node || core_peer(p->core, &l->id) == NULL))) {
         l->is_applicant = l->is_stranger = l->is_node;
         return;
     }

@@ -14,7 +14,6 @@
 
 #include "base/clock.h"
 #include "base/disk_monitor.h"
-#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "peers/dial_grace.h"
 #include "peers/flows.h"
@@ -63,8 +62,6 @@
 /* The same for a member without a link. Such a connection needs pings of its own, and one command
  * can open a connection to every member. */
 #define UNLINKED_UNUSED_MS 5000
-/* A node of 0.5.0 leaves a forbidden subnet only by dialling again. */
-#define FORBIDDEN_UNUSED_MS 3000
 #define DATA_MIN_BYTES 32768 /* more than a handshake and its MTU probes */
 /* Packets of a smaller mean size are acknowledgements and requests. */
 #define CONTENT_PACKET_BYTES 200
@@ -454,23 +451,6 @@ static bool is_unused(const struct peers *p, const struct link *l)
            conn_unused_ms(l->conn) > UNUSED_MS;
 }
 
-static bool ignores_networks(const struct peers *p, const struct node_id *id)
-{
-    struct record_key key = {.origin = *id, .kind = RECORD_LINKS};
-    const struct records_entry *r = records_get(core_records(p->core), &key);
-    struct record_links links;
-
-    return r != NULL && record_read_links(&r->record, &links) == ERR_OK &&
-           links.level < FEATURE_LEVEL_RELEASES;
-}
-
-static bool is_idle_and_forbidden(const struct peers *p, const struct link *l)
-{
-    return !conn_was_dialled(l->conn) && !is_control(p, l) &&
-           conn_unused_ms(l->conn) > FORBIDDEN_UNUSED_MS &&
-           forbidden_bars(l->conn) && ignores_networks(p, &l->id);
-}
-
 static bool is_stray(const struct peers *p, const struct link *l,
                      uint64_t now_ms)
 {
@@ -549,8 +529,7 @@ static void check_links(struct peers *p, uint64_t now_ms)
         if (l->is_up && !l->is_over)
             send_sample(p, l);
         if (l->is_up && !l->is_over &&
-            (is_stray(p, l, now_ms) || is_unused(p, l) ||
-             is_idle_and_forbidden(p, l)))
+            (is_stray(p, l, now_ms) || is_unused(p, l)))
             link_close(l, NODE_CLOSE_BYE, "");
     }
 }

@@ -4,7 +4,7 @@
 
 #include "base/minmax.h"
 
-enum offer_class { CLASS_OWNED, CLASS_UNVERSIONED, CLASS_REMOVED, CLASS_COPY };
+enum offer_class { CLASS_OWNED, CLASS_REMOVED, CLASS_COPY };
 
 static enum offer_class class_of(const struct name_offer *o)
 {
@@ -13,8 +13,6 @@ static enum offer_class class_of(const struct name_offer *o)
         return CLASS_OWNED;
     case NAME_SEEN:
         return o->is_owner_offline ? CLASS_OWNED : CLASS_REMOVED;
-    case NAME_UNKNOWN:
-        return CLASS_UNVERSIONED;
     default:
         return CLASS_COPY;
     }
@@ -32,37 +30,6 @@ static bool is_better(const struct name_offer *a, const struct name_offer *b)
     return memcmp(&a->hash, &b->hash, sizeof a->hash) < 0;
 }
 
-/* The order of copies is that of their downloads, and proves nothing. */
-static bool is_outdated(const struct name_offer *at, size_t len,
-                        const struct hash *h)
-{
-    for (const struct name_offer *o = at; o < at + len; o++)
-        if (o->place > 0 && hash_equal(&o->hash, h) &&
-            (o->version.origin == NAME_OWN ||
-             o->version.origin == NAME_UNKNOWN))
-            return true;
-    return false;
-}
-
-static enum err choose_unversioned(const struct name_offer *at, size_t len,
-                                   const struct name_offer **out)
-{
-    const struct name_offer *only = NULL;
-
-    for (const struct name_offer *o = at; o < at + len; o++) {
-        if (o->version.origin != NAME_UNKNOWN || o->place > 0 ||
-            is_outdated(at, len, &o->hash))
-            continue;
-        if (only != NULL && !hash_equal(&only->hash, &o->hash))
-            return ERR_CONFLICT;
-        only = o;
-    }
-    if (only == NULL)
-        return ERR_CONFLICT;
-    *out = only;
-    return ERR_OK;
-}
-
 enum err newest_choose(const struct name_offer *at, size_t len,
                        const struct name_offer **out)
 {
@@ -73,23 +40,16 @@ enum err newest_choose(const struct name_offer *at, size_t len,
     for (size_t i = 1; i < len; i++)
         if (is_better(&at[i], best))
             best = &at[i];
-    if (class_of(best) == CLASS_UNVERSIONED)
-        return choose_unversioned(at, len, out);
     *out = best;
     return ERR_OK;
 }
 
-bool newest_is_rival(const struct name_offer *at, size_t len, size_t i,
+bool newest_is_rival(const struct name_offer *o,
                      const struct name_offer *newest)
 {
-    const struct name_offer *o = &at[i];
-
-    if (o->place > 0 || hash_equal(&o->hash, &newest->hash) ||
-        node_id_equal(&o->node, &newest->node))
-        return false;
-    return o->version.origin == NAME_OWN ||
-           (o->version.origin == NAME_UNKNOWN &&
-            !is_outdated(at, len, &o->hash));
+    return o->place == 0 && o->version.origin == NAME_OWN &&
+           !hash_equal(&o->hash, &newest->hash) &&
+           !node_id_equal(&o->node, &newest->node);
 }
 
 uint64_t newest_convert_time(uint64_t ms, uint64_t peer_now_ms,

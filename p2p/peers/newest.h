@@ -2,12 +2,10 @@
  * that has a match decides:
  *
  *   1. the names that nodes have added themselves, and the copies whose owner is offline
- *   2. the matches of nodes that report no versions
- *   3. the copies whose owner has removed the name
- *   4. the copies whose owner is unknown
+ *   2. the copies whose owner has removed the name
+ *   3. the copies whose owner is unknown
  *
- * The latest time wins within a class, except in the second. There, a blob is outdated if any node
- * lists it after another one, and exactly one blob must remain.
+ * The latest time wins within a class.
  *
  * Thread: any; no state. */
 #pragma once
@@ -38,13 +36,12 @@ struct name_removal {
     uint64_t added_ms; /* on this node's clock; 0: the node has removed none */
 };
 
-/* ERR_NOT_FOUND  `len` is 0
- * ERR_CONFLICT   nodes that report no versions disagree */
+/* ERR_NOT_FOUND: `len` is 0 */
 ERR_RESULT enum err newest_choose(const struct name_offer *at, size_t len,
                                   const struct name_offer **out);
 
-/* Is at[i] what another node has added under the name, rather than an outdated copy? */
-bool newest_is_rival(const struct name_offer *at, size_t len, size_t i,
+/* Is `o` what another node has added under the name, rather than an outdated copy? */
+bool newest_is_rival(const struct name_offer *o,
                      const struct name_offer *newest);
 
 /* Convert `ms` from the wall clock of a peer to that of this node. The peer's clock showed

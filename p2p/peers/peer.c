@@ -4,6 +4,7 @@
 #include "peers/peer.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -209,6 +210,15 @@ bool peer_has_clones(const struct peer *p, uint64_t wall_ms)
 {
     return p->clones.seen_ms != 0 &&
            wall_ms < p->clones.seen_ms + PEER_CLONES_MS;
+}
+
+bool peer_agent_is_outdated(const char *agent, size_t len)
+{
+    char text[NODE_NAME_MAX + 1];
+
+    snprintf(text, sizeof text, "%.*s", (int)len, agent);
+    return strncmp(text, "firn/", strlen("firn/")) == 0 &&
+           strverscmp(text, "firn/" NODE_OLDEST_RELEASE) < 0;
 }
 
 bool peer_is_trusted(const struct peer *p)

@@ -17,6 +17,7 @@
 #include "base/addr.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/feature_level.h"
 #include "base/list.h"
 #include "crypto/id.h"
 #include "crypto/node_addr.h"
@@ -120,6 +121,8 @@ struct peer {
     uint64_t last_heard_ms;
     bool is_pinned; /* an operator wants it: always connected */
     bool is_banned;
+    /* Its latest HELLO was refused for its version. Not saved, because it may be upgraded meanwhile. */
+    bool is_outdated;
     bool is_inbound_only; /* it has no address or relay to dial */
     bool is_member;       /* CONNECTED, and it knows the cluster's secret */
     bool is_temporary;  /* it is connected for a single use, not by the mesh */
@@ -164,6 +167,12 @@ size_t peer_dial_addrs(const struct peer *p, struct addr *out, size_t max);
 size_t peer_try_addrs(const struct peer *p, struct addr *out, size_t max);
 
 bool peer_is_trusted(const struct peer *p);
+
+#define PEER_OUTDATED_REASON                                                   \
+    "it runs a version of Firn before " NODE_OLDEST_RELEASE                    \
+    "; upgrade that node"
+/* Does the agent, which needs no NUL, name a version of Firn before NODE_OLDEST_RELEASE? */
+bool peer_agent_is_outdated(const char *agent, size_t len);
 
 /* Was it proven lately that two nodes with its id run? */
 bool peer_has_clones(const struct peer *p, uint64_t wall_ms);

@@ -18,6 +18,7 @@
 #include "base/addr.h"
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/feature_level.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "peers/peers_limits.h"
@@ -58,7 +59,7 @@ enum node_msg_type {
 const char *node_msg_type_name(uint64_t type);
 
 /* Messages that a node accepts: bits of hello.capabilities; unknown ones are
- * ignored. */
+ * ignored. Every node accepts those of NODE_CAPS, but 0.9.0 sends them only if the bits are set. */
 #define NODE_CAP_RECORDS (1u << 0) /* OFFER, ASK, RECORD */
 #define NODE_CAP_HAVE (1u << 1)    /* HAVE_ASK, HAVE, ANNOUNCE */
 #define NODE_CAP_MEMBER (1u << 2)  /* MEMBER */
@@ -125,7 +126,7 @@ struct node_match {
 
 /* The newest version of a name that the sender of a FOUND has added and then removed. */
 struct node_removal {
-    bool is_reported; /* false: the sender runs 0.4.0 or older */
+    bool is_reported; /* false: the sender has not searched for the name */
     struct hash hash;
     uint64_t added_ms; /* the sender's wall clock; 0: it has removed none */
     uint64_t now_ms;
@@ -187,7 +188,10 @@ struct node_error {
     X(5, DEAD, "nothing was received")                                         \
     X(6, REMOVED, "disconnected by its operator")                              \
     X(7, CLONE, "another node with the same key is connected")                 \
-    X(8, FOREIGN, "it is no longer a member of the cluster")
+    X(8, FOREIGN, "it is no longer a member of the cluster")                   \
+    X(9, OUTDATED,                                                             \
+      "it refuses versions of Firn before " NODE_OLDEST_RELEASE                \
+      "; upgrade this node")
 enum node_close {
 #define NODE_CLOSE_ENUM(code, name, text) NODE_CLOSE_##name = (code),
     NODE_CLOSE_CODES(NODE_CLOSE_ENUM)

@@ -122,6 +122,15 @@ static void log_clones(const struct peer *peer)
              id, one, other);
 }
 
+static void log_outdated(const struct peer *peer)
+{
+    char id[NODE_ID_SHORT_SIZE];
+
+    node_id_short(&peer->id, id);
+    log_warn(LOG_PEERS, "peer %s %s is refused: %s", id, peer->name,
+             PEER_OUTDATED_REASON);
+}
+
 static void notify_listeners(struct peers *p, const struct peers_news *n)
 {
     const struct peer *peer = core_peer(p->core, &n->id);
@@ -139,6 +148,10 @@ static void notify_listeners(struct peers *p, const struct peers_news *n)
     if (n->news == CORE_NEWS_CLONES) {
         log_clones(peer);
         return; /* this is not for the listener */
+    }
+    if (n->news == CORE_NEWS_OUTDATED) {
+        log_outdated(peer);
+        return;
     }
     if (n->news == CORE_NEWS_STATE)
         log_state(p, peer);
@@ -441,7 +454,6 @@ static struct core_config core_config_of(const struct peers *p)
                                 .agent = cfg->agent,
                                 .site = cfg->site,
                                 .relay = cfg->relay,
-                                .level_limit = cfg->level_limit,
                                 .is_open = *cfg->cluster_secret == '\0',
                                 .members = cfg->members,
                                 .may = cfg->may,

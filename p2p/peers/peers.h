@@ -36,7 +36,6 @@ struct peers_config {
     const char *agent;          /* "firn/0.1.0" */
     const char *site;           /* where this machine stands. NULL: not told */
     const char *relay;          /* URL of our iroh relay; NULL or "": none */
-    uint32_t level_limit;       /* the highest feature level that it allows */
     const char *cluster_secret; /* "": none; borrowed, as the next, until
                                    peers_set_cluster() */
     struct members

@@ -71,8 +71,6 @@
 /* From this many records on, a node refuses to admit or invite. The rest is reserved for the
  * removals, levels and checkpoints that make the list smaller again. */
 #define MEMBERS_FULL_RECORDS (MEMBERS_MAX_RECORDS - 4096)
-/* The same below FEATURE_LEVEL_FLEET, where older members store no more. */
-#define MEMBERS_FULL_RECORDS_OLD 16384
 /* ADDs in a greeting, from a member towards the founder. They fit into one frame. */
 #define MEMBERS_MAX_CHAIN 256
 /* Ended memberships in one checkpoint. */

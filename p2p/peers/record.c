@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "peers/peer_wire.h"
 #include "peers/stall.h"
 #include "quic/endpoint.h"
@@ -272,17 +273,17 @@ enum err record_write_links(struct buf *b, const struct record_links *l)
         field_put_varint(&w, l->room);
         field_put_text(&w, l->site, strlen(l->site));
     }
-    if (l->has_room && l->level > 0) {
-        field_put_varint(&w, l->level);
-        field_put_varint(&w, l->level_limit);
-        if (l->has_used)
-            field_put_varint(&w, l->used);
-        if (l->has_used && (l->services.len > 0 || l->has_cache)) {
+    if (l->has_room && l->has_used) {
+        /* The highest level that the node supports, and that it allows; 0.9.0 reads both. */
+        field_put_varint(&w, FEATURE_LEVEL);
+        field_put_varint(&w, FEATURE_LEVEL);
+        field_put_varint(&w, l->used);
+        if (l->services.len > 0 || l->has_cache) {
             assert(l->services.len <= RECORD_SERVICES_MAX);
             field_put_varint(&w, l->services.len);
             field_put_bytes(&w, l->services.ptr, l->services.len);
         }
-        if (l->has_used && l->has_cache)
+        if (l->has_cache)
             put_cache(&w, &l->cache);
     }
     return field_end(&w);
@@ -308,7 +309,7 @@ static bool read_link(struct cursor *c, struct record_link *l)
 static bool read_links(struct cursor *c, const struct record *r,
                        struct record_links *out)
 {
-    uint64_t interval_s, count, level, limit, len;
+    uint64_t interval_s, count, level, len;
     bool has_services;
 
     if (!read_names(c, out->name, out->agent) ||
@@ -329,12 +330,8 @@ static bool read_links(struct cursor *c, const struct record *r,
         out->room = 0;
         out->site[0] = '\0';
     }
-    if (!out->has_room || !field_number(c, UINT32_MAX, &level) ||
-        !field_number(c, level, &limit))
-        level = limit = 0;
-    out->level = (uint32_t)level;
-    out->level_limit = (uint32_t)limit;
-    out->has_used = level > 0 && cursor_varint(c, &out->used);
+    out->has_used = out->has_room && cursor_varint(c, &level) &&
+                    cursor_varint(c, &level) && cursor_varint(c, &out->used);
     if (!out->has_used)
         out->used = 0;
     has_services = out->has_used &&

@@ -112,11 +112,8 @@ struct record_links {
     bool has_room;
     uint64_t room; /* bytes that it can still take */
     char site[NODE_NAME_MAX +
-              1]; /* where it stands, by its labels; "": not told */
-    /* The highest feature level that the origin supports, and the highest that
-     * it allows, which is not above it. 0: not reported. They need `has_room`. */
-    uint32_t level, level_limit;
-    bool has_used; /* needs `level` */
+              1];  /* where it stands, by its labels; "": not told */
+    bool has_used; /* needs `has_room` */
     uint64_t used; /* bytes, as store_used() */
     /* The names of its services, which this folder does not interpret. At most
      * RECORD_SERVICES_MAX bytes, borrowed from the body; needs `has_used`. */

@@ -307,8 +307,7 @@ void strangers_hear(struct link *l)
             return;
         }
         if (at == 0 &&
-            (f.type != NODE_MSG_HELLO || node_read_hello(&f, &h) != ERR_OK ||
-             (h.capabilities & NODE_CAP_MEMBER) == 0)) {
+            (f.type != NODE_MSG_HELLO || node_read_hello(&f, &h) != ERR_OK)) {
             refuse_stranger(l,
                             "it cannot prove that it knows the cluster.secret");
             return;

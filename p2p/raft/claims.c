@@ -5,7 +5,6 @@
  *
  * A consumer's claim cannot be verified. It only raises a finding, permits a recovery that an operator
  * requests, and raises the epoch of that recovery by a bounded amount. */
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "raft/consensus_int.h"
 
@@ -107,8 +106,8 @@ static bool is_due(const struct consensus *c, const struct member_status *s)
         return false;
     if (addresses_all(c))
         return status_is_voter(s) || m->is_online(&s->node, m->arg);
-    return c->level >= FEATURE_LEVEL_DIGESTS && status_has_responded(s) &&
-           !s->has_leader && s->revision < c->state.revision;
+    return status_has_responded(s) && !s->has_leader &&
+           s->revision < c->state.revision;
 }
 
 static void on_claim_sent(enum err e, const struct raft_response *a, void *arg)

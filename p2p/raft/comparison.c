@@ -14,7 +14,6 @@
  * has requested it, so a false position harms no other node. */
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "raft/consensus_int.h"
 #include "raft/raft_message.h"
@@ -201,7 +200,7 @@ bool comparison_trusts(struct consensus *c, const struct node_id *leader)
 
     if (s == NULL || s == statuses_self(c))
         return false;
-    if (c->level < FEATURE_LEVEL_DIGESTS || lacks_keys(c))
+    if (lacks_keys(c))
         s->is_compared = true;
     else
         compare_if_due(c, s);

@@ -34,7 +34,6 @@
 #include <unistd.h>
 
 #include "base/consumer_rules.h"
-#include "base/feature_level.h"
 #include "base/io.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -663,8 +662,7 @@ static enum err open_process(struct consensus *c)
                                   .must_truncate = c->must_truncate,
                                   .losses_hint = c->discards.hint,
                                   .election_ms = c->election_ms,
-                                  .heartbeat_ms = HEARTBEAT_MS,
-                                  .level = c->level};
+                                  .heartbeat_ms = HEARTBEAT_MS};
     int pair[2];
     enum err e;
 
@@ -1184,7 +1182,7 @@ static void add_light_consumers(struct consensus *c)
     if (batch == NULL)
         return;
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (status_is_light(c, s) && s->id != 0 && s->server_id == 0 &&
+        if (status_is_consumer(s) && s->id != 0 && s->server_id == 0 &&
             status_absent_ms(c, s) == 0)
             batch[len++] =
                 (struct consensus_server){.id = s->id, .node = s->node};
@@ -1210,7 +1208,7 @@ static void change_servers(struct consensus *c)
     if (choose_change(c, views, len, &next) && is_safe_change(c, &next)) {
         c->change.done = on_changed;
         if (next.what == SERVER_ADD &&
-            status_is_light(c, map_get(&c->statuses, &next.server.node)))
+            status_is_consumer(map_get(&c->statuses, &next.server.node)))
             add_light_consumers(c);
         else
             (void)!consensus_call(
@@ -1616,8 +1614,7 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
 
     if (w == NULL)
         return;
-    full.has_reserve = c->level >= FEATURE_LEVEL_FLEET;
-    assert(full.has_reserve || full.kind != KV_TXN);
+    full.has_reserve = true;
     if (status_is_consumer(statuses_self(c)) &&
         !consumer_may_write(&c->cfg.self, &full)) {
         start_call(w, ERR_ACCESS);
@@ -1689,7 +1686,7 @@ static void catch_up(struct consensus *c, const struct node_id *id)
 {
     const struct member_status *s = map_get(&c->statuses, id);
 
-    if (c->frames != NULL && status_is_light(c, s))
+    if (c->frames != NULL && status_is_consumer(s))
         (void)!frames_send(
             c->frames, FRAME_CATCH_UP,
             (struct slice){(const uint8_t *)&s->server_id, sizeof s->server_id},
@@ -1911,7 +1908,7 @@ static void serve_request(struct consensus *c, struct stream *s,
         send_response(c, s, &a);
     /* One tick serves the polls of all consumers that are listed or must wait. */
     if (kind == RAFT_REQUEST_LEADER ||
-        (status_is_light(c, m) &&
+        (status_is_consumer(m) &&
          (m->id == m->server_id || c->is_batch_waiting)))
         consensus_wake(c);
     else
@@ -2079,7 +2076,7 @@ static bool is_settled(const struct consensus *c)
  * interval therefore grows with their number. */
 static uint64_t tick_interval_ms(const struct consensus *c)
 {
-    if (!status_is_light(c, statuses_self(c)))
+    if (!status_is_consumer(statuses_self(c)))
         return RAFT_TICK_MS;
     return min_u64(max_u64(TICK_PER_CONSUMER_MS * c->light_len, RAFT_TICK_MS),
                    REST_MS);
@@ -2187,18 +2184,6 @@ void consensus_enter(struct consensus *c, const struct hash *cluster,
     reconcile(c);
 }
 
-void consensus_set_level(struct consensus *c, uint32_t level)
-{
-    if (level == c->level)
-        return;
-    c->level = level;
-    links_close_outdated(c);
-    if (c->frames != NULL)
-        (void)!frames_send(c->frames, FRAME_LEVEL,
-                           (struct slice){(uint8_t *)&level, sizeof level},
-                           (struct slice){0});
-}
-
 size_t consensus_get_voters(const struct consensus *c,
                             struct node_id out[static CONSENSUS_VOTERS_MAX])
 {
@@ -2303,23 +2288,21 @@ void consensus_get_info(const struct consensus *c, struct consensus_info *out)
 {
     const struct process_state *s = &c->state;
     const struct member_status *leader = remote_leader(c);
-    bool has_reserve = c->level >= FEATURE_LEVEL_FLEET;
 
-    *out = (struct consensus_info){
-        .write = predict_write(c),
-        .why = describe_state(c),
-        .has_leader = s->has_leader && !comparison_has_diverged(c),
-        .leader = s->leader,
-        .epoch = c->member.epoch,
-        .term = s->term,
-        .revision = s->revision,
-        .has_reserve = has_reserve,
-        .has_usage = s->term != 0,
-        .user = kv_quota_of(&s->usage, false, has_reserve),
-        .own = kv_quota_of(&s->usage, true, has_reserve),
-        .servers = c->servers,
-        .servers_len = s->servers_len,
-        .beats = c->beats};
+    *out = (struct consensus_info){.write = predict_write(c),
+                                   .why = describe_state(c),
+                                   .has_leader = s->has_leader &&
+                                                 !comparison_has_diverged(c),
+                                   .leader = s->leader,
+                                   .epoch = c->member.epoch,
+                                   .term = s->term,
+                                   .revision = s->revision,
+                                   .has_usage = s->term != 0,
+                                   .user = kv_quota_of(&s->usage, false, true),
+                                   .own = kv_quota_of(&s->usage, true, true),
+                                   .servers = c->servers,
+                                   .servers_len = s->servers_len,
+                                   .beats = c->beats};
     if (c->failure != PROCESS_OK && leader != NULL) {
         out->has_leader = true;
         out->leader = leader->node;
@@ -2347,7 +2330,6 @@ enum err consensus_new(const struct consensus_config *cfg,
     c->session = (rng_u64() >> 1) + 1;
     c->next_write = 1;
     c->election_ms = ELECTION_MS;
-    c->level = FEATURE_LEVEL_BASE;
     list_init(&c->local_calls);
     list_init(&c->forwarded);
     map_init(&c->calls, sizeof(uint64_t), SIZE_MAX);

@@ -76,7 +76,7 @@ ERR_RESULT enum err consensus_new(const struct consensus_config *cfg,
 void consensus_close(struct consensus *c);
 void consensus_free(struct consensus *c); /* may be NULL */
 
-/* Accept a connection that uses one of FEATURE_LEVEL_RAFT_ALPNS. `arg` is the struct consensus. */
+/* Accept a connection that uses RAFT_ALPN. `arg` is the struct consensus. */
 void consensus_accept(struct conn *conn, void *arg);
 
 /* Set the cluster that the node belongs to; NULL means none. `is_new` means that this node has
@@ -84,10 +84,6 @@ void consensus_accept(struct conn *conn, void *arg);
  * moved aside. */
 void consensus_enter(struct consensus *c, const struct hash *cluster,
                      bool is_new);
-
-/* Set the feature level of the cluster (base/feature_level.h). Call this before consensus_enter(),
- * and whenever the level changes. */
-void consensus_set_level(struct consensus *c, uint32_t level);
 
 /* The most voters that a server list has: five, and those that are being replaced. */
 #define CONSENSUS_VOTERS_MAX 10
@@ -234,11 +230,9 @@ struct consensus_info {
     struct node_id leader;
     uint64_t epoch; /* rises with each recovery; 0: this node has no keys */
     uint64_t term;
-    uint64_t revision; /* of the latest change applied here */
-    bool
-        has_reserve; /* the feature level allows the reserve and transactions */
-    bool has_usage;  /* this node has a copy of the keys */
-    struct kv_quota user, own;              /* according to that copy */
+    uint64_t revision;         /* of the latest change applied here */
+    bool has_usage;            /* this node has a copy of the keys */
+    struct kv_quota user, own; /* according to that copy */
     const struct consensus_server *servers; /* borrowed */
     size_t servers_len;
     struct consensus_beats beats; /* measured while this node was leader */
@@ -268,7 +262,7 @@ typedef void consensus_done_fn(enum err e,
                                struct slice entries, void *arg);
 
 /* Apply a command of kv.h. This function fills in the session, the sequence numbers and
- * `has_reserve`. KV_TXN requires consensus_info.has_reserve. */
+ * `has_reserve`. */
 void consensus_write(struct consensus *c, const struct kv_command *command,
                      uint64_t timeout_ms, consensus_done_fn *done, void *arg);
 

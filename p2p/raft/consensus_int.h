@@ -43,8 +43,8 @@ struct process_call {
 };
 
 /* Flags that describe a member's health and its part in creating the log. The flags form one byte,
- * which is appended to the requests LEADER and JOIN and to their responses. Nodes of feature level
- * 1 ignore that byte. The values are part of the protocol. */
+ * which is appended to the requests LEADER and JOIN and to their responses. The
+ * values are part of the protocol. */
 enum raft_flag {
     RAFT_FLAG_FAILED = 1,       /* the sender's process cannot run */
     RAFT_FLAG_UNFIT = 2,        /* the sender should not stay a voter */
@@ -210,7 +210,6 @@ struct consensus {
     bool has_heir; /* `heir` was appointed to create the log */
     struct node_id heir;
     uint64_t inherited_epoch; /* that this node began as the heir; 0: none */
-    uint32_t level;
     uint64_t
         election_ms; /* the election timeout; longer while the voters are slow */
     uint64_t grace_limit_ms;      /* as sent to the process; see grace.h */
@@ -369,7 +368,6 @@ void consensus_resume(struct consensus *c, const struct member_status *s);
 /* ---- consumers (consumers.c) ----------------------------------------------*/
 
 /* In these two functions, `s` may be NULL. In the others, `s` is a consumer. */
-bool status_is_light(const struct consensus *c, const struct member_status *s);
 bool status_is_consumer(const struct member_status *s);
 void consumers_refuse(const struct consensus *c, const struct member_status *s,
                       const char *what);
@@ -511,8 +509,6 @@ ERR_RESULT enum err links_request(struct consensus *c, const struct node_id *to,
 void links_request_cancel(struct raft_request *a);
 /* Could the request have reached the member? `a` may be NULL. */
 bool links_request_was_sent(const struct raft_request *a);
-/* Close the connections whose feature level is below c->level. */
-void links_close_outdated(struct consensus *c);
 void links_close(struct consensus *c);
 /* Is there a connection on which a packet has arrived in the last `within_ms`? */
 bool links_has_received(const struct consensus *c, const struct node_id *id,

@@ -4,7 +4,6 @@
  * keys, and write the reports of its followers. This node sends it no request, so no decision depends
  * on a consumer's response. */
 #include "base/consumer_rules.h"
-#include "base/feature_level.h"
 #include "base/loop.h"
 #include "raft/consensus_int.h"
 #include "raft/consumer_keys.h"
@@ -19,11 +18,6 @@
 bool status_is_consumer(const struct member_status *s)
 {
     return s != NULL && s->member.is_consumer;
-}
-
-bool status_is_light(const struct consensus *c, const struct member_status *s)
-{
-    return status_is_consumer(s) && c->level >= FEATURE_LEVEL_RELEASES;
 }
 
 void consumers_refuse(const struct consensus *c, const struct member_status *s,

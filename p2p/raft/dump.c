@@ -60,7 +60,7 @@ void dump_note_command(struct dump_writer *d, struct slice command)
         dump_request_rewrite(d);
 }
 
-bool dump_has_records(const struct dump_writer *d)
+static bool dump_has_records(const struct dump_writer *d)
 {
     return d->file_bytes > d->base_bytes;
 }

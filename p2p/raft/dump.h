@@ -11,8 +11,6 @@
  * A file is only extended or atomically replaced. A crash or a concurrent copy can therefore truncate
  * only the last record, which a reader ignores.
  *
- * Versions up to 0.7.0 ignore a file with records as damaged, and use their Raft log instead.
- *
  *     dump_note_command() ... -> dump_prepare() -> dump_write() -> dump_finish()
  *
  * Thread: one at a time, but dump_write() may run beside dump_note_command() and
@@ -49,7 +47,6 @@ void dump_note_command(struct dump_writer *d, struct slice command);
 /* Make the next write replace the file. Required if the keys have changed without a command. */
 void dump_request_rewrite(struct dump_writer *d);
 
-bool dump_has_records(const struct dump_writer *d);
 /* Is a write due even without further commands? `now_ms` is monotonic. */
 bool dump_is_expired(const struct dump_writer *d, uint64_t now_ms);
 

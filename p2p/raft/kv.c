@@ -13,8 +13,7 @@
 
 #define MAGIC UINT64_C(0x31766b6e72696600) /* "\0firnkv1" */
 #define HAS_RESERVE 0x80                   /* in the first byte of a command */
-/* A saved result has kv_result.detail in the upper bits of its status. The detail is 0 for the
- * commands of released versions, so those versions can read the state. */
+/* A saved result has kv_result.detail in the upper bits of its status. */
 #define DETAIL_SHIFT 8
 
 _Static_assert(KV_TXN_ENCODED_MAX + 128 <= KV_COMMAND_MAX,
@@ -87,6 +86,11 @@ static bool has_key(enum kv_kind kind)
 static size_t value_max(enum kv_kind kind)
 {
     return is_txn(kind) ? KV_TXN_ENCODED_MAX : KV_VALUE_MAX;
+}
+
+bool kv_is_of_later_version(struct slice unreadable)
+{
+    return unreadable.len > 0 && (unreadable.ptr[0] & HAS_RESERVE) != 0;
 }
 
 enum err kv_put_command(struct buf *out, const struct kv_command *c)

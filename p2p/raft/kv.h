@@ -74,7 +74,7 @@ enum kv_kind {
     KV_BEGIN = 5,  /* has no key; later revisions exceed `revision` */
     KV_LOAD = 6,   /* restore an entry with its revision */
     KV_TXN = 7,    /* has no key; the value is that of kv_txn_encode() */
-    KV_OWN_TXN = 8 /* the same for own keys; requires FEATURE_LEVEL_RELEASES */
+    KV_OWN_TXN = 8 /* the same for own keys */
 };
 
 enum kv_condition {
@@ -86,9 +86,8 @@ enum kv_condition {
 
 struct kv_command {
     enum kv_kind kind;
-    /* Selects the limits that apply. The command carries this flag, so that its result does not
-     * depend on the version or the feature level of the member that applies it. The flag requires
-     * FEATURE_LEVEL_FLEET, and KV_TXN requires the flag. */
+    /* Set in every new command, and required by KV_TXN. A stored command without the flag is
+     * replayed under the limits that first applied to it, so that its result does not change. */
     bool has_reserve;
     uint64_t session;  /* 0: repetitions are not detected */
     uint64_t number;   /* sequence number in the session, from 1 */
@@ -131,6 +130,11 @@ struct kv_quota kv_quota_of(const struct kv_usage *usage, bool is_own,
                             bool has_reserve);
 
 bool kv_is_own(struct slice key);
+
+/* Classifies a command in the log that kv_read_command() refuses. A leader validates each command, so
+ * one with the flag `has_reserve` comes from a later version. One without the flag is from a log of
+ * 0.2.0, which had no validation; all members have skipped it. */
+bool kv_is_of_later_version(struct slice unreadable);
 
 /* Return the code that represents `status` in snapshots and on the wire, or -1 if no command can
  * have that status. */

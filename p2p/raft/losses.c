@@ -67,8 +67,8 @@ static uint64_t first_own_recovery(const struct kv *a, const struct kv *b)
     return lowest;
 }
 
-/* Returns false if no recovery separates the keys. Versions up to 0.7.0 write no record. The newest
- * key that has survived then gives a lower bound. */
+/* Returns false if no recovery separates the keys. Keys that 0.7.0 or earlier has recovered have no
+ * record. The newest key that has survived then gives a lower bound. */
 static bool find_fork(const struct kv *former, const struct kv *current,
                       uint64_t *out)
 {

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
@@ -675,7 +674,7 @@ static void on_written(struct raft_apply *req, int status, void *result)
     if (w->number == 0 && r.status == ERR_TOO_LARGE)
         log_error(LOG_CLUSTER,
                   "the recovery has dropped a key, because the keys "
-                  "exceed the limits of this feature level");
+                  "exceed their limits");
     send_result(proc, &r, (struct slice){0});
     map_remove(&proc->writes, &index);
     free(w);
@@ -734,10 +733,7 @@ static void handle_write(struct raft_process *proc, uint64_t number,
         send_status(proc, number, ERR_PARSE);
         return;
     }
-    /* The writer may learn of a new level first. Until the leader learns of it too, the leader
-     * may be connected to a member that would skip the command. */
-    if (proc->old != NULL ||
-        (c.has_reserve && proc->cfg.level < FEATURE_LEVEL_FLEET))
+    if (proc->old != NULL)
         status = ERR_BUSY;
     else if (proc->is_started && raft_state(&proc->raft) == RAFT_LEADER)
         status = process_check_space(proc);
@@ -811,8 +807,7 @@ static bool propose_record(struct raft_process *proc)
     snprintf(value, sizeof value, "%" PRIu64, kv_revision(proc->old));
     return propose_command(
         proc, &(struct kv_command){.kind = KV_PUT,
-                                   .has_reserve =
-                                       proc->cfg.level >= FEATURE_LEVEL_FLEET,
+                                   .has_reserve = true,
                                    .key = slice_of_string(key),
                                    .value = slice_of_string(value)});
 }
@@ -834,9 +829,7 @@ static void import_old_keys(struct raft_process *proc)
         proc->old_next = 1;
     while (proc->old_next > 0) {
         const struct kv_entry *e = kv_at(proc->old, proc->old_next - 1);
-        struct kv_command c = {.kind = KV_LOAD,
-                               .has_reserve =
-                                   proc->cfg.level >= FEATURE_LEVEL_FLEET};
+        struct kv_command c = {.kind = KV_LOAD, .has_reserve = true};
 
         if (proc->old_next - 1 == kv_len(proc->old)) {
             if (!propose_record(proc))
@@ -921,12 +914,9 @@ void process_apply(struct raft_process *proc, uint64_t index,
     /* The file "state" or a snapshot already includes this entry. */
     if (index <= proc->applied)
         return;
-    /* A leader at the base feature level appends commands without validation. At that level, all
-     * members skip unreadable commands. At higher levels the leader validates commands, so an
-     * unreadable command must come from a newer version. Skipping that command would make this
-     * member's keys diverge. */
+    /* Skipping a command that other members apply would make this member's keys diverge. */
     if (kv_read_command(command.ptr, command.len, &c) != ERR_OK &&
-        proc->cfg.level > FEATURE_LEVEL_BASE)
+        kv_is_of_later_version(command))
         process_fail(proc, PROCESS_INCAPABLE,
                      "entry %" PRIu64
                      " of the Raft log has a command that this version of Firn "
@@ -1328,11 +1318,6 @@ static void dump_before_exit(struct raft_process *proc)
     while (is_disk_behind(proc) && clock_mono_ms() < until_ms)
         loop_run_once(proc->loop, PROCESS_TIMER_MS);
     dump_now(proc, false);
-    /* Leave a file that earlier versions can read. This comes second, because it needs more space. */
-    if (dump_has_records(&proc->dump)) {
-        dump_request_rewrite(&proc->dump);
-        dump_now(proc, true);
-    }
     mark_unsaved(proc, has_unsaved_writes(proc));
 }
 
@@ -1753,8 +1738,6 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         serve_latest(proc, number);
     else if (type == FRAME_MEMBER || type == FRAME_STANDBYS)
         on_member(proc, (enum frame_type)type, number, rest);
-    else if (type == FRAME_LEVEL)
-        memcpy(&proc->cfg.level, content.ptr, sizeof proc->cfg.level);
     else if (type == FRAME_ELECTION)
         set_election_timeout(proc, content);
     else if (type == FRAME_CLOSE || type == FRAME_RECOVER ||

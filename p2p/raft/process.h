@@ -52,7 +52,6 @@
     X(5, READ)       /* number, struct consensus_query */                      \
     X(6, MEMBER)     /* number, struct server_change */                        \
     X(7, CLOSE)      /* save the keys and exit */                              \
-    X(8, LEVEL)      /* uint32_t: the cluster's feature level has risen */     \
     X(9, RESUME)     /* id: this server is reachable again; see pacing.h */    \
     X(10, ELECTION)  /* two uint64_t: election_ms, grace_limit_ms() */         \
     X(11, REPORT)    /* as WRITE, for a consumer; see consumer_keys.h */       \
@@ -95,7 +94,6 @@ struct process_config {
      * the disk allows that. */
     bool must_truncate;
     uint64_t election_ms, heartbeat_ms;
-    uint32_t level; /* base/feature_level.h */
 };
 
 /* FRAME_STATE, sent whenever the state changes. The server list follows. */

@@ -6,7 +6,6 @@
  *     on receiving   a damaged snapshot is discarded before libraft stores it */
 #include <stdlib.h>
 
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "raft/process_int.h"
 #include "raft/snapshot.h"
@@ -291,8 +290,7 @@ bool process_may_store_snapshot(const struct raft_process *proc,
     char id[NODE_ID_SHORT_SIZE];
     enum err e = ERR_CORRUPT;
 
-    if (snapshot_has_hash(bytes) ||
-        proc->cfg.level < FEATURE_LEVEL_SNAPSHOT_HASH)
+    if (snapshot_has_hash(bytes))
         e = snapshot_check(bytes);
     if (e == ERR_CORRUPT) {
         node_id_short(sender, id);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "raft/process_int.h"
 
 struct tail_command {
@@ -96,7 +95,7 @@ static enum err apply_tail(struct raft_process *proc, struct kv *kv)
             break;
         /* See process_apply(). */
         if (kv_read_command(c->bytes, c->len, &command) != ERR_OK &&
-            proc->cfg.level > FEATURE_LEVEL_BASE)
+            kv_is_of_later_version((struct slice){c->bytes, c->len}))
             break;
         e = kv_apply(kv, c->bytes, c->len, NULL, NULL, &result);
     }

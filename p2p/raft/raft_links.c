@@ -68,13 +68,8 @@ enum raft_close {
     RAFT_CLOSE_OLD = 2,     /* the sender is in an earlier epoch */
     RAFT_CLOSE_FORGOT = 3,  /* the sender has lost acknowledged entries */
     RAFT_CLOSE_PROTO = 4,
-    RAFT_CLOSE_LEVEL = 5,   /* its ALPN is below the cluster's feature level */
     RAFT_CLOSE_CONSUMER = 6 /* the stream is forbidden to a consumer */
 };
-
-static const char *const alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
-_Static_assert(sizeof alpns / sizeof *alpns == FEATURE_LEVEL_MAX,
-               "one ALPN for each level");
 
 struct raft_link {
     struct node_id node;
@@ -407,7 +402,7 @@ static void deliver_message(struct raft_in *in, struct slice message)
     memcpy(head, &in->from, sizeof in->from);
     memcpy(head + sizeof in->from, l->node.b, NODE_ID_LEN);
     (void)!frames_send(c->frames,
-                       status_is_light(c, m) ? FRAME_LIGHT_ACK : FRAME_RECEIVE,
+                       status_is_consumer(m) ? FRAME_LIGHT_ACK : FRAME_RECEIVE,
                        (struct slice){head, sizeof head}, message);
 }
 
@@ -630,33 +625,6 @@ static const struct conn_ops conn_ops = {
 
 static void send_requests(struct raft_link *l);
 
-/* Return the feature level that the connection's ALPN stands for, or 0 if the ALPN is not
- * Raft's. */
-static uint32_t level_of(const struct conn *conn)
-{
-    for (uint32_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        if (strcmp(conn_alpn(conn), alpns[i]) == 0)
-            return FEATURE_LEVEL_BASE + i;
-    return 0;
-}
-
-/* A peer that supports the new level dials again once its member list shows that level. */
-static void close_if_outdated(struct conn *conn, void *arg)
-{
-    const struct consensus *c = arg;
-
-    if (level_of(conn) > 0 && level_of(conn) < c->level)
-        conn_close(conn, RAFT_CLOSE_LEVEL, "the feature level is higher");
-}
-
-void links_close_outdated(struct consensus *c)
-{
-    struct quic *q = c->cfg.members.quic(c->cfg.members.arg);
-
-    if (q != NULL)
-        quic_each_conn(q, close_if_outdated, c);
-}
-
 static void use_conn(struct raft_link *l, struct conn *conn)
 {
     struct member_status *s = map_get(&l->c->statuses, &l->node);
@@ -690,10 +658,6 @@ void consensus_accept(struct conn *conn, void *arg)
         conn_close(conn, RAFT_CLOSE_FOREIGN, "not a member");
         return;
     }
-    if (level_of(conn) < c->level) {
-        close_if_outdated(conn, c);
-        return;
-    }
     conn_set_ops(conn, &conn_ops, c);
     /* The member may have restarted, in which case the older connection is dead. */
     use_conn(l, conn_ref(conn));
@@ -705,10 +669,7 @@ static void on_dialled(struct conn *conn, enum err e, const struct errmsg *em,
     struct raft_link *l = arg;
 
     l->dial = NULL;
-    if (e == ERR_OK && level_of(conn) < l->c->level) {
-        close_if_outdated(conn, l->c);
-        conn_unref(conn);
-    } else if (e == ERR_OK) {
+    if (e == ERR_OK) {
         conn_set_ops(conn, &conn_ops, l->c);
         use_conn(l, conn);
         return;
@@ -746,7 +707,7 @@ static bool awaits_member(const struct raft_link *l)
 {
     const struct consensus_members *m = &l->c->cfg.members;
 
-    return status_is_light(l->c, statuses_self(l->c)) &&
+    return status_is_consumer(statuses_self(l->c)) &&
            !m->is_online(&l->node, m->arg);
 }
 
@@ -804,9 +765,8 @@ static bool has_conn(struct raft_link *l)
         return false;
     node_addr_init(&at, &l->node);
     m->find(&at, m->arg);
-    if (quic_dial(m->quic(m->arg), &l->node, at.addrs, at.len,
-                  alpns[l->c->level - FEATURE_LEVEL_BASE], dial_timeout_of(l),
-                  on_dialled, l, &l->dial) != ERR_OK) {
+    if (quic_dial(m->quic(m->arg), &l->node, at.addrs, at.len, RAFT_ALPN,
+                  dial_timeout_of(l), on_dialled, l, &l->dial) != ERR_OK) {
         l->dial_ms = now + DIAL_AGAIN_MAX_MS;
         return false;
     }
@@ -910,7 +870,7 @@ static bool add_compressed(const struct raft_link *l, struct raft_dictionary *d,
 {
     struct consensus *c = l->c;
 
-    if (!status_is_light(c, map_get(&c->statuses, &l->node)) ||
+    if (!status_is_consumer(map_get(&c->statuses, &l->node)) ||
         raft_compress(&c->compressor, d, message, out) != ERR_OK)
         return false;
     c->compressed_ms = loop_now_ms(c->cfg.loop);
@@ -1197,7 +1157,7 @@ bool links_tick(struct consensus *c)
 
 static void detach_conn(struct conn *conn, void *arg)
 {
-    if (level_of(conn) == 0)
+    if (strcmp(conn_alpn(conn), RAFT_ALPN) != 0)
         return;
     conn_set_ops(conn, NULL, NULL);
     conn_close(conn, RAFT_CLOSE_END, "");

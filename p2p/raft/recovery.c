@@ -21,7 +21,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/minmax.h"
 #include "raft/consensus_int.h"
@@ -142,8 +141,7 @@ static bool awaits_claims(const struct consensus *c)
 {
     const struct member_status *s;
 
-    if (c->level < FEATURE_LEVEL_DIGESTS ||
-        clock_mono_ms() - c->recovery.began_ms > SURVEY_MS)
+    if (clock_mono_ms() - c->recovery.began_ms > SURVEY_MS)
         return false;
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
         if (status_is_consumer(s) &&
@@ -445,8 +443,6 @@ static void on_delegated(enum err e, const struct raft_response *a, void *arg)
         recovery_finish(c, ERR_TIMEOUT);
     else if (a->result.status != ERR_OK)
         recovery_finish(c, ERR_REFUSED);
-    else if (a->result.key_revision == 0) /* up to version 0.7.0 */
-        c->recovery.begun_epoch = c->member.delegated_epoch;
     else
         c->recovery.begun_epoch = a->result.key_revision;
 }

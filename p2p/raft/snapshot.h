@@ -3,8 +3,7 @@
  *     content   the index of the last command as u64 LE, then the bytes of kv_save()
  *     trailer   the BLAKE3 hash of the content, then an 8-byte mark
  *
- * Nodes of feature level 1 do not write the trailer, but they ignore a trailer when reading. This
- * version can therefore always write the trailer.
+ * A snapshot that 0.2.0 has stored lacks the trailer. It is loaded, but never sent or received.
  *
  * Thread: any; no state. */
 #pragma once

@@ -211,7 +211,7 @@ static void refresh_roles(struct consensus *c)
 
 static void refresh_presences(struct consensus *c)
 {
-    bool is_light = status_is_light(c, statuses_self(c));
+    bool is_light = status_is_consumer(statuses_self(c));
     struct member_status *s;
     bool needs_presence;
 
@@ -220,7 +220,7 @@ static void refresh_presences(struct consensus *c)
      * graph. */
     needs_presence = !c->state.has_leader || status_is_voter(statuses_self(c));
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        c->light_len += status_is_light(c, s);
+        c->light_len += status_is_consumer(s);
         if (needs_presence && !(is_light && status_is_consumer(s)))
             refresh_presence(c, s);
         else
@@ -251,7 +251,7 @@ void statuses_refresh(struct consensus *c)
 /* A light consumer relies on the refresh that follows each change of the members or servers. */
 void statuses_tick(struct consensus *c)
 {
-    if (!status_is_light(c, statuses_self(c)) || c->state.is_leader)
+    if (!status_is_consumer(statuses_self(c)) || c->state.is_leader)
         statuses_refresh(c);
     else if (!c->state.has_leader)
         refresh_presences(c);

@@ -10,6 +10,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/feature_level.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "crypto/id.h"
@@ -581,7 +582,14 @@ static enum err refuse_name(const char *name, struct errmsg *em)
     char shown[SHOWN_SIZE];
 
     show_text(name, true, shown);
-    if (nearest != NULL)
+    if (strcmp(name, "cluster.max_feature_level") == 0)
+        err_set(
+            em,
+            "the setting %s no longer exists; remove it. Every cluster uses "
+            "all features, and its members must run Firn " NODE_OLDEST_RELEASE
+            " or later",
+            name);
+    else if (nearest != NULL)
         err_set(em, "unknown setting '%s'; did you mean '%s'?", shown, nearest);
     else
         err_set(em, "unknown setting '%s'; firnd --help-settings lists them",

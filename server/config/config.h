@@ -154,7 +154,6 @@ struct config {
     uint64_t images_grace_ms;
     uint64_t cluster_voters, cluster_replace_after_ms;
     uint64_t cluster_expire_after_ms;
-    uint64_t cluster_max_feature_level; /* 0: no limit */
     bool images_prefetch;
 
     uint64_t blobs_max_size;

@@ -375,11 +375,6 @@ const struct setting config_settings[] = {
              "long. The value of the Raft leader applies, so set it for all "
              "nodes with `firn config set --all`",
              SHARED | LIVE),
-    INT("cluster.max_feature_level", cluster_max_feature_level, "0", 0, 1000,
-        "highest feature level (set of cluster features that all members must "
-        "support) that the cluster may enable; 0: no limit. Set it so that "
-        "older nodes can still join and an upgrade can be rolled back. This "
-        "setting does not lower a level that the cluster has already reached"),
     TEXTS(
         "access.peers", access_peers, "",
         "nodes that may read the blobs and documents of this node: anyone (any "

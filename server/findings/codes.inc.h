@@ -130,8 +130,7 @@ FINDING(MEMBERS_ABSENT, "members_absent", SEVERITY_NOTICE, "cluster",
         "Members are ephemeral or not yet connected", "Wait for them.",
         .cli = OFFLINE, .page = "nodes")
 FINDING(MEMBERS_OUTDATED, "members_outdated", SEVERITY_WARNING, "cluster",
-        "Members run an older version", "Upgrade them to use all features.",
-        .page = "nodes")
+        "Members run an older version", "Upgrade them.", .page = "nodes")
 FINDING(MEMBER_STALLED, "member_stalled", SEVERITY_ERROR, "replicas",
         "A member's disk is not responding",
         "Repair that disk, or stop that node.", .page = "nodes")
@@ -212,8 +211,6 @@ FINDING(NO_PEERS, "no_peers", SEVERITY_NOTICE, "peers", "No peer is connected",
         .page = "nodes")
 FINDING(NETWORKS_MISMATCH, "networks_mismatch", SEVERITY_WARNING, "networks",
         "Subnets are misconfigured", "Correct p2p.networks.", .page = "nodes")
-FINDING(NETWORKS_IGNORED, "networks_ignored", SEVERITY_WARNING, "networks",
-        "Members ignore p2p.networks", "Upgrade them.", .page = "nodes")
 FINDING(ALLOWED_NETWORK_DOWN, "allowed_network_down", SEVERITY_WARNING,
         "networks", "An allowed network is down",
         "Repair it, or change p2p.networks.", .page = "nodes")

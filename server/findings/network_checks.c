@@ -10,7 +10,7 @@
 #include "quic/segmentation.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
-#include "server/node/level.h"
+#include "server/node/migrate/member_list.h"
 
 #define OBSERVED_MAX 16
 
@@ -241,7 +241,7 @@ static void check_network_rules(struct findings *f, const struct node *n,
 
 static void check_network_paths(struct findings *f, const struct node *n)
 {
-    struct name_list older = {0}, cut = {0}, unshared = {0}, used = {0};
+    struct name_list cut = {0}, unshared = {0}, used = {0};
     const struct peer *p;
 
     for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;) {
@@ -251,23 +251,13 @@ static void check_network_paths(struct findings *f, const struct node *n)
         node_id_short(&p->id, id);
         if (forbidden_was_used(n->quic, &p->id))
             name_list_add(&used, name);
-        if (!node_is_member(n, &p->id))
-            continue;
-        /* The connection of an older node stays on a forbidden subnet after a repair. */
-        if (node_level_is_below(n, &p->id, FEATURE_LEVEL_RELEASES))
-            name_list_add(&older, name);
-        else if (p->state == PEER_CONNECTED &&
-                 forbidden_contains(n->quic, &p->remote))
+        if (node_is_member(n, &p->id) && p->state == PEER_CONNECTED &&
+            forbidden_contains(n->quic, &p->remote))
             name_list_add(forbidden_find_alternative(n->quic, &p->id) != NULL
                               ? &cut
                               : &unshared,
                           name);
     }
-    if (*name_list_end(&older) != '\0')
-        findings_add(
-            f, FINDING_NETWORKS_IGNORED, older.names.text,
-            "p2p.networks is ignored by the older version of Firn on %s",
-            older.names.text);
     if (*name_list_end(&cut) != '\0')
         findings_add(
             f, FINDING_ALLOWED_NETWORK_DOWN, cut.names.text,
@@ -544,36 +534,62 @@ static void check_cluster(struct findings *f, const struct node *n)
             "cluster.bootstrap is still set, although the cluster exists");
 }
 
+/* With cluster.secret, a refused node has had no link on which to prove its membership. */
+static void check_versions(struct findings *f, const struct node *n)
+{
+    struct name_list refused = {0};
+    const struct peer *p;
+
+    if (n->peers == NULL || !node_has_cluster(n))
+        return;
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;) {
+        char id[NODE_ID_SHORT_SIZE];
+
+        node_id_short(&p->id, id);
+        if (p->is_outdated && !p->is_banned &&
+            (n->cluster.now == NULL || node_is_member(n, &p->id)))
+            name_list_add(&refused, *p->name != '\0' ? p->name : id);
+    }
+    if (*name_list_end(&refused) != '\0')
+        findings_add(f, FINDING_MEMBERS_OUTDATED, refused.names.text,
+                     "%s %s refused, because %s a version of Firn "
+                     "before " NODE_OLDEST_RELEASE,
+                     refused.names.text, refused.len == 1 ? "is" : "are",
+                     refused.len == 1 ? "it runs" : "they run");
+    else if (migration_is_due(n))
+        findings_add(f, FINDING_MEMBERS_OUTDATED, NULL,
+                     "no permanent full member has been upgraded, so this node "
+                     "cannot report the outcome of releases");
+}
+
 void check_members(struct findings *f)
 {
     const struct node *n = f->stats.job.node;
     bool has_list = strcmp(node_cluster_state(n), "member") == 0,
          misses_permanent = false;
-    struct name_list offline = {0}, outdated = {0};
+    struct name_list offline = {0};
     struct member_report *all = NULL;
     char offline_id[NODE_ID_HEX_SIZE];
     json_t *item = NULL;
     size_t len = 0;
 
     check_cluster(f, n);
+    check_versions(f, n);
     if (member_describe_all(f->stats.job.daemon, &all, &len) != ERR_OK)
         return;
     for (const struct member_report *m = all; m < all + len; m++) {
         const struct host *h = &m->host;
-        enum level_obstacle level =
-            has_list ? node_level_obstacle(n, &h->id) : LEVEL_NO_OBSTACLE;
         char id[NODE_ID_SHORT_SIZE];
         const char *name = *h->name != '\0' ? h->name : id;
         bool is_full = h->storage == HOST_STORAGE_FULL;
 
         node_id_short(&h->id, id);
-        if (h->presence == HOST_OFFLINE && has_list) {
+        if (h->presence == HOST_OFFLINE && has_list &&
+            !node_is_outdated(n, &h->id)) {
             name_list_add(&offline, name);
             node_id_hex(&h->id, offline_id);
             misses_permanent |= !h->is_ephemeral;
         }
-        if (level == LEVEL_OLDER_VERSION || level == LEVEL_UNSUPPORTED)
-            name_list_add(&outdated, name);
         if (h->storage == HOST_STORAGE_STALLED && !h->is_self)
             findings_add(f, FINDING_MEMBER_STALLED, name,
                          "the disk of %s is not responding", name);
@@ -594,8 +610,4 @@ void check_members(struct findings *f)
             offline.names.text);
     if (offline.len == 1)
         finding_set(item, "page", "nodes/%s", offline_id);
-    if (*name_list_end(&outdated) != '\0')
-        findings_add(f, FINDING_MEMBERS_OUTDATED, outdated.names.text,
-                     "an older version of Firn runs on %s",
-                     outdated.names.text);
 }

@@ -392,7 +392,7 @@ void node_access_follow_store(struct node *n, bool follows)
 {
     n->access.follows_store = follows;
     store_on_deleted(n->store, follows ? end_share : NULL, n);
-    /* A crash or an older version may have left the shares of deleted blobs. */
+    /* A crash may have left the shares of deleted blobs. */
     for (size_t i = 0; follows && i < n->access.tickets_len; i++) {
         const struct access_ticket *t = &n->access.tickets[i];
         struct share_check *c = t->is_doc ? NULL : malloc(sizeof *c);
@@ -482,7 +482,9 @@ struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id)
     if (node_has_cluster(n))
         peer.cluster =
             n->cluster.now != NULL ? ACL_CLUSTER_LIST : ACL_CLUSTER_SECRET;
-    if (node_is_consumer(n, id))
+    if (node_is_outdated(n, id))
+        peer.standing = ACL_NON_MEMBER;
+    else if (node_is_consumer(n, id))
         peer.standing = ACL_CONSUMER;
     else if (node_is_member(n, id))
         peer.standing =
@@ -755,12 +757,7 @@ bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg)
 
 static bool is_cluster_protocol(const char *alpn)
 {
-    static const char *const raft[] = FEATURE_LEVEL_RAFT_ALPNS;
-
-    for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        if (strcmp(alpn, raft[i]) == 0)
-            return true;
-    return strcmp(alpn, RELAY_ALPN) == 0 ||
+    return strcmp(alpn, RAFT_ALPN) == 0 || strcmp(alpn, RELAY_ALPN) == 0 ||
            strcmp(alpn, NODE_CALLS_ALPN) == 0 ||
            strcmp(alpn, NODE_SERVICES_ALPN) == 0 ||
            strcmp(alpn, NODE_DRAIN_ALPN) == 0 ||

@@ -53,11 +53,8 @@ static enum err put_record(struct buf *out, const struct members *m,
         return ERR_NOMEM;
     base64_format(r.ptr, r.len, text);
     format_checksum(r, check);
-    if (members_level(m) < FEATURE_LEVEL_FLEET)
-        e = buf_printf(out, "%s %s\n", keywords[MEMBERS_UNVERIFIED], text);
-    else
-        e = buf_printf(out, "%s %s %s\n",
-                       keywords[members_record_trust(m, number)], check, text);
+    e = buf_printf(out, "%s %s %s\n", keywords[members_record_trust(m, number)],
+                   check, text);
     free(text);
     return e;
 }
@@ -170,11 +167,6 @@ enum err cluster_file_delete(const char *data_dir)
 
 /* ---- reading ------------------------------------------------------------*/
 
-struct cluster_reader {
-    struct join_cluster *cluster;
-    bool has_unverified;
-};
-
 static enum err parse_record(struct members *m, enum members_trust trust,
                              char *value)
 {
@@ -212,19 +204,15 @@ static enum err parse_founder(struct join_cluster *c, const char *text)
 
 static enum err parse_line(char *line, void *arg)
 {
-    struct cluster_reader *reader = arg;
-    struct join_cluster *c = reader->cluster;
+    struct join_cluster *c = arg;
     char *value = strchr(line, ' ');
 
     if (value == NULL)
         return ERR_CORRUPT;
     *value++ = '\0';
-    for (enum members_trust trust = 0; trust <= MEMBERS_ACCEPTED; trust++) {
-        if (strcmp(line, keywords[trust]) != 0 || c->members == NULL)
-            continue;
-        reader->has_unverified |= trust == MEMBERS_UNVERIFIED;
-        return parse_record(c->members, trust, value);
-    }
+    for (enum members_trust trust = 0; trust <= MEMBERS_ACCEPTED; trust++)
+        if (strcmp(line, keywords[trust]) == 0 && c->members != NULL)
+            return parse_record(c->members, trust, value);
     if (strcmp(line, "founder") == 0 && *c->secret != '\0')
         return parse_founder(c, value);
     if (strcmp(line, "login") == 0)
@@ -244,18 +232,17 @@ enum err cluster_file_load(struct cluster_file *f, const char *data_dir,
 {
     static const struct statefile format = {
         .magic = MAGIC,
-        .version = FEATURE_LEVEL_MAX,
+        .version = FEATURE_LEVEL,
         .parse_line = parse_line,
         .needs_final_newline = true,
         .appends_from = APPEND_FROM_BYTES,
     };
-    struct cluster_reader reader = {.cluster = out};
     char path[PATH_MAX + 16];
     enum err e;
 
     *f = (struct cluster_file){0};
     path_of(data_dir, path);
-    e = statefile_read(&format, path, &reader, em);
+    e = statefile_read(&format, path, out, em);
     if (e == ERR_OK && out->members == NULL) {
         e = ERR_CORRUPT;
         err_set(em, "read %s: %s", path, err_text(e));
@@ -263,9 +250,5 @@ enum err cluster_file_load(struct cluster_file *f, const char *data_dir,
     if (e != ERR_OK)
         return e;
     members_evaluate(out->members);
-    /* Add the checksums, so that the next start is fast. */
-    if (reader.has_unverified &&
-        members_level(out->members) >= FEATURE_LEVEL_FLEET)
-        (void)!cluster_file_save(f, data_dir, out);
     return ERR_OK;
 }

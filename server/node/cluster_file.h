@@ -1,12 +1,12 @@
 /* The file "cluster" in the data directory:
  *
- *     firn-cluster LEVEL     the feature level, so that an older version refuses the file
+ *     firn-cluster LEVEL     the feature level of the list; a higher one than FEATURE_LEVEL is refused
  *     name NAME
  *     secret SECRET
  *     founder ID
  *     login required         optional; closes a new member until it has saved "cluster-access"
- *     record BASE64          a member record, whose signature is verified at each start
- *     verified CHECK BASE64  from FEATURE_LEVEL_FLEET: a record with a checksum instead
+ *     record BASE64          a member record, whose signature is verified at each start; only read
+ *     verified CHECK BASE64  a record with a checksum instead
  *     accepted CHECK BASE64  the same for a checkpoint that is in effect
  *
  * A small file is replaced atomically. New records are appended to a large file, and an incomplete

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/minmax.h"
@@ -12,7 +11,6 @@
 #include "quic/conn.h"
 #include "quic/overload.h"
 #include "quic/stream.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 
 #define DIAL_MS 4000
@@ -61,8 +59,7 @@ bool exchange_is_available(struct node *n, const struct node_id *id)
 {
     return n->quic != NULL && !node_id_equal(id, &n->key.id) &&
            node_is_online(n, id) && !node_is_consumer(n, id) &&
-           (node_is_fellow_member(n, id) || is_unproven(n, id)) &&
-           !node_level_is_below(n, id, FEATURE_LEVEL_FLEET);
+           (node_is_fellow_member(n, id) || is_unproven(n, id));
 }
 
 static int compare_ranks(const void *a, const void *b)

@@ -61,7 +61,7 @@ void exchange_reply(struct exchange *x, enum err e, struct buf *response);
 /* Would a response be discarded, because the sender no longer waits? */
 bool exchange_has_ended(const struct exchange *x);
 
-/* Is `id` another member that is online, not a consumer, and not known to be older than 0.3.0? */
+/* Is `id` another member that is online, and not a consumer? */
 bool exchange_is_available(struct node *n, const struct node_id *id);
 
 /* List the available members other than `sender`, in an order that depends on `sender`. Every member

@@ -14,7 +14,6 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/disk_monitor.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -26,7 +25,6 @@
 #include "server/node/invitation_addrs.h"
 #include "server/node/iroh_consent.h"
 #include "server/node/join_targets.h"
-#include "server/node/level.h"
 #include "server/node/node.h"
 
 #define SECRET_BYTES 32
@@ -152,6 +150,11 @@ bool node_is_member(const struct node *n, const struct node_id *id)
     return peer != NULL && peer->is_member;
 }
 
+bool node_is_outdated(const struct node *n, const struct node_id *id)
+{
+    return n->peers != NULL && core_is_outdated(peers_core(n->peers), id);
+}
+
 static void notify_raft(const struct node *n, bool is_new)
 {
     if (n->raft.changed != NULL)
@@ -225,7 +228,6 @@ void node_cluster_configure(struct node *n, struct peers_config *cfg)
 {
     cfg->cluster_secret = node_cluster_secret(n);
     cfg->members = n->cluster.now != NULL ? n->cluster.now->members : NULL;
-    cfg->level_limit = node_level_limit(n);
     cfg->members_changed = on_members_changed;
     cfg->member_removed = on_member_removed;
     cfg->member_demoted = on_member_demoted;
@@ -577,9 +579,8 @@ static enum err create_cluster(const struct node *n, const char *name,
     if (e == ERR_OK)
         e = members_add(c->members, &n->key, &n->key.id, NULL, short_name,
                         clock_wall_ms());
-    if (e == ERR_OK && node_level_limit(n) > FEATURE_LEVEL_BASE)
-        e = members_raise_level(c->members, &n->key, node_level_limit(n),
-                                clock_wall_ms());
+    if (e == ERR_OK)
+        e = members_raise_level(c->members, &n->key, clock_wall_ms());
     return e;
 }
 
@@ -1017,19 +1018,9 @@ static enum err name_home_relay(const struct node *n, struct join_code *c,
     return ERR_OK;
 }
 
-static enum err refuse_level(const struct members *m, const char *feature,
-                             uint32_t level, struct errmsg *em)
-{
-    err_set(em, "%s need feature level %u, but the cluster uses level %u.",
-            feature, level, members_level(m));
-    return ERR_UNSUPPORTED;
-}
-
 static enum err announce_code(struct node *n, const struct node_id *code,
-                              const struct invitation_terms *t,
-                              struct errmsg *em)
+                              const struct invitation_terms *t)
 {
-    struct members *m = n->cluster.now->members;
     struct members_code new = {.id = *code,
                                .made_ms = clock_wall_ms(),
                                .expires_ms = t->expires_ms,
@@ -1037,18 +1028,9 @@ static enum err announce_code(struct node *n, const struct node_id *code,
                                .is_ephemeral = t->is_ephemeral,
                                .is_consumer = t->is_consumer,
                                .replaces = t->replaces};
-    enum err e;
 
     memcpy(new.created_by, t->created_by, sizeof new.created_by);
-    e = members_announce(m, &n->key, &new);
-    if (e != ERR_UNSUPPORTED)
-        return e;
-    if (t->replaces)
-        return refuse_level(m, "Invitations that replace hosts",
-                            FEATURE_LEVEL_RELEASES, em);
-    return t->is_consumer
-               ? refuse_level(m, "Consumers", FEATURE_LEVEL_CONSUMERS, em)
-               : refuse_level(m, "Ephemeral members", FEATURE_LEVEL_FLEET, em);
+    return members_announce(n->cluster.now->members, &n->key, &new);
 }
 
 enum err cluster_invite(struct node *n, const struct invitation_terms *terms,
@@ -1072,7 +1054,7 @@ enum err cluster_invite(struct node *n, const struct invitation_terms *terms,
     choose_invite_addrs(n, &c, chosen, terms->is_reusable);
     join_code_key(&c, &key);
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
-    e = announce_code(n, &key.id, terms, em);
+    e = announce_code(n, &key.id, terms);
     if (e == ERR_OK)
         e = cluster_publish(n);
     if (e == ERR_OK)
@@ -1138,9 +1120,6 @@ enum err cluster_check_demotion(const struct node *n, const struct node_id *id,
         err_set(em, "No member has that id.");
         return ERR_NOT_FOUND;
     }
-    if (members_level(n->cluster.now->members) < FEATURE_LEVEL_CONSUMERS)
-        return refuse_level(n->cluster.now->members, "Consumers",
-                            FEATURE_LEVEL_CONSUMERS, em);
     if (!node_id_equal(id, &n->key.id))
         return ERR_OK;
     err_set(em, "A node cannot demote itself. Run `firn cluster demote` on "
@@ -1234,12 +1213,4 @@ enum err cluster_check_permanent(const struct node *n, const char *action,
         return ERR_OK;
     err_set(em, "This node is an ephemeral member, so it cannot %s.", action);
     return ERR_ACCESS;
-}
-
-enum err cluster_raise_level(struct node *n, uint32_t level)
-{
-    struct members *m = n->cluster.now->members;
-    enum err e = members_raise_level(m, &n->key, level, clock_wall_ms());
-
-    return e == ERR_OK ? cluster_publish(n) : e;
 }

@@ -40,7 +40,6 @@ struct node_cluster {
     struct cluster_file file;
     struct node_compaction compaction;
     struct node_consumers consumers;
-    struct timer *level_timer; /* used by level.c */
 };
 
 /* Call this before documents and peers start. ERR_CORRUPT, ERR_NEWER, ERR_IO,
@@ -62,6 +61,9 @@ bool node_has_cluster(const struct node *n);
 /* If the cluster has a member list, returns true if `id` is on it. Otherwise returns true for
  * this node and for connected peers that have proved they know the secret. */
 bool node_is_member(const struct node *n, const struct node_id *id);
+
+/* True if `id` was refused because its version of Firn is too old. It has the rights of a non-member. */
+bool node_is_outdated(const struct node *n, const struct node_id *id);
 
 /* True if `id` is connected to this node, directly or through other nodes. This is the question of a
  * protocol that chooses a peer. The state of a host comes from hosts_presence(). */
@@ -87,8 +89,7 @@ void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
                  void *arg);
 
 /* As cluster_new(), with the name and the invitations of a founder secret. The cluster secret is
- * random, so founding twice creates two separate clusters, never two Raft logs of one cluster.
- * Fails with ERR_UNSUPPORTED if the feature level does not allow one of the invitations. */
+ * random, so founding twice creates two separate clusters, never two Raft logs of one cluster. */
 void cluster_new_prepared(struct node *n, const struct founder_secret *f,
                           cluster_done_fn *done, void *arg);
 
@@ -122,8 +123,7 @@ struct invitation_terms {
  * best addresses.
  *   ERR_NOT_FOUND  the node has no member list
  *   ERR_ACCESS     the node was removed
- *   ERR_CLOSED     p2p is off
- *   ERR_UNSUPPORTED  the feature level is too low for `terms` */
+ *   ERR_CLOSED     p2p is off */
 ERR_RESULT enum err cluster_invite(struct node *n,
                                    const struct invitation_terms *terms,
                                    const struct join_addrs *chosen,
@@ -146,8 +146,7 @@ ERR_RESULT enum err cluster_check_demotion(const struct node *n,
 /* Make a member a consumer, unless it is one, and revoke the invitations with which it could return
  * with more rights.
  *   ERR_NOT_FOUND    `id` is not a member
- *   ERR_ACCESS       `id` is this node, or has admitted too many members
- *   ERR_UNSUPPORTED  the feature level is too low */
+ *   ERR_ACCESS       `id` is this node, or has admitted too many members */
 ERR_RESULT enum err cluster_demote(struct node *n, const struct node_id *id,
                                    struct errmsg *em);
 /* Remove ephemeral members without revoking any invitation. Fails if members_expire() fails or
@@ -159,10 +158,6 @@ ERR_RESULT enum err cluster_expire(struct node *n, const struct node_id *ids,
 ERR_RESULT enum err cluster_check_permanent(const struct node *n,
                                             const char *action,
                                             struct errmsg *em);
-/* Raise the cluster's feature level. Called by level.c after it has checked that all members
- * support `level`. Fails if members_raise_level() fails or the member list cannot be saved. */
-ERR_RESULT enum err cluster_raise_level(struct node *n, uint32_t level);
-
 /* Save the member list after this node has changed it, send the new records to the members, and
  * apply the list to connections and Raft. Fails if the list cannot be saved. */
 ERR_RESULT enum err cluster_publish(struct node *n);

@@ -168,7 +168,7 @@ static void describe_newest(const struct name_search *s,
                 out->added_ms = other->version.added_ms;
         }
         if (out->rivals_len < NAME_RIVALS_MAX &&
-            newest_is_rival(s->offers, s->len, i, o))
+            newest_is_rival(&s->offers[i], o))
             out->rivals[out->rivals_len++] = other->node;
     }
 }

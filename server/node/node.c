@@ -25,7 +25,6 @@
 #include "server/node/audit.h"
 #include "server/node/doc_roles.h"
 #include "server/node/iroh_consent.h"
-#include "server/node/level.h"
 #include "server/node/stop_stage.h"
 #include "store/eviction.h"
 #include "store/lock.h"
@@ -225,8 +224,6 @@ enum err node_open(const struct config *config, struct node **out,
     if (e == ERR_OK && config->p2p_enabled)
         e = node_p2p_open(n, em);
     if (e == ERR_OK)
-        e = node_level_open(n);
-    if (e == ERR_OK)
         e = node_compaction_open(n);
     if (e == ERR_OK)
         e = node_provision_start(n);
@@ -251,7 +248,6 @@ void node_close(struct node *n)
         node_access_follow_store(n, false);
     if (n->transfers != NULL)
         transfers_leave(n->transfers);
-    node_level_close(n);
     node_compaction_close(n);
     node_repair_close(n);
     node_report_close(n);

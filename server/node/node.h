@@ -128,10 +128,8 @@ struct node_report {
 ERR_RESULT enum err node_report_open(struct node *n);
 void node_report_close(struct node *n);
 
-/* The time between the reports of an unchanged node. `setting_ms` is docs.report_interval.
- * `has_released`: a member may judge the state of a node by the age of its report. */
-uint64_t node_report_interval_ms(uint64_t setting_ms, uint64_t members,
-                                 bool has_released);
+/* The time between the reports of an unchanged node. `setting_ms` is docs.report_interval. */
+uint64_t node_report_interval_ms(uint64_t setting_ms, uint64_t members);
 
 /* ---- ways through other nodes (relay.c) --------------------------------*/
 

@@ -97,14 +97,13 @@ static void set_advertised(const struct config_texts *t,
 
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
-    static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
-    struct quic_protocol protocols[12 + NODE_DOCS_PROTOCOLS +
-                                   FEATURE_LEVEL_MAX] = {
+    struct quic_protocol protocols[13 + NODE_DOCS_PROTOCOLS] = {
         transfers_protocol(n->transfers),
         transfers_trees_protocol(n->transfers),
         peers_protocol(n->peers),
         join_protocol(n->cluster.join),
         relay_protocol(n->relays.relay),
+        {.alpn = RAFT_ALPN, .accept = accept_raft, .arg = n},
         {.alpn = NODE_SERVICES_ALPN, .accept = accept_call, .arg = &n->calls},
         {.alpn = NODE_CALLS_ALPN, .accept = accept_call, .arg = &n->calls},
         {.alpn = NODE_DRAIN_ALPN,
@@ -131,10 +130,7 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 12);
-    for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        protocols[12 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
-            .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
+    node_docs_protocols(n, protocols + 13);
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;
     if (n->p2p.listen_len > 0) {

@@ -273,12 +273,8 @@ static void on_entered(enum err e, const struct errmsg *em, void *arg)
         timer_start(p->timer, POLL_MS);
         return;
     }
-    if (e == ERR_UNSUPPORTED)
-        err_set(&why, "The founder secret has an invitation that "
-                      "cluster.max_feature_level does not allow.");
-    else
-        err_set(&why, "Cannot switch to the cluster: %.400s",
-                em->text[0] != '\0' ? em->text : err_text(e));
+    err_set(&why, "Cannot switch to the cluster: %.400s",
+            em->text[0] != '\0' ? em->text : err_text(e));
     retry_later(p, why.text);
 }
 

@@ -7,7 +7,6 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/escape.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "documents/documents.h"
@@ -22,9 +21,6 @@
 /* Every report costs each member two signature checks, a commit and a few datagrams. Above
  * this number of members the interval grows, so that the cost for each member stays the same. */
 #define SMALL_CLUSTER 15
-
-/* Released versions show a node as silent when its report is three minutes old. */
-#define RELEASED_MAX_MS 150000
 
 /* A change of the free space by this part of the disk is reported. */
 #define DISK_PARTS 50
@@ -175,44 +171,25 @@ static enum err write_report(struct node *n)
 
 /* ---- the interval -------------------------------------------------------*/
 
-struct report_readers {
-    uint64_t count;
-    bool has_released; /* a node may run a version below FEATURE_LEVEL_FLEET */
-};
-
 /* Without a member list, the nodes that publish link records are counted. */
-static struct report_readers find_readers(const struct node *n)
+static uint64_t count_readers(const struct node *n)
 {
-    struct report_readers out = {0};
     const struct records_entry *r;
-    struct record_links links;
+    uint64_t count = 0;
     size_t it = 0;
 
-    if (n->cluster.now != NULL) {
-        const struct members *m = n->cluster.now->members;
-
-        return (struct report_readers){members_len(m),
-                                       members_level(m) < FEATURE_LEVEL_FLEET};
-    }
+    if (n->cluster.now != NULL)
+        return members_len(n->cluster.now->members);
     while (n->peers != NULL &&
-           (r = records_next(core_records(peers_core(n->peers)), &it)) !=
-               NULL) {
-        if (r->key.kind != RECORD_LINKS ||
-            record_read_links(&r->record, &links) != ERR_OK)
-            continue;
-        out.count++;
-        out.has_released |= links.level < FEATURE_LEVEL_FLEET;
-    }
-    return out;
+           (r = records_next(core_records(peers_core(n->peers)), &it)) != NULL)
+        count += r->key.kind == RECORD_LINKS;
+    return count;
 }
 
-uint64_t node_report_interval_ms(uint64_t setting_ms, uint64_t members,
-                                 bool has_released)
+uint64_t node_report_interval_ms(uint64_t setting_ms, uint64_t members)
 {
     uint64_t ms = setting_ms * members / SMALL_CLUSTER;
 
-    if (has_released && ms > RELEASED_MAX_MS)
-        ms = RELEASED_MAX_MS;
     return ms > setting_ms ? ms : setting_ms;
 }
 
@@ -263,14 +240,13 @@ static bool is_report_due(const struct node *n, const struct store_stats *s)
     uint64_t setting_ms = n->config->docs_report_interval_ms;
     uint64_t age_ms = loop_now_ms(n->loop) - n->report.written_ms;
     bool has_changed = have_counters_changed(n, s);
-    struct report_readers readers;
+    uint64_t readers;
 
     if (!has_changed && age_ms < setting_ms)
         return false;
-    readers = find_readers(n);
-    return (has_changed && age_ms >= counters_pause_ms(readers.count)) ||
-           age_ms >= node_report_interval_ms(setting_ms, readers.count,
-                                             readers.has_released);
+    readers = count_readers(n);
+    return (has_changed && age_ms >= counters_pause_ms(readers)) ||
+           age_ms >= node_report_interval_ms(setting_ms, readers);
 }
 
 static void on_look(struct timer *t, void *arg)

@@ -7,7 +7,6 @@
  * non-member.
  *
  * Input: frames. Signatures are not checked. */
-#include "base/feature_level.h"
 #include "fuzz.h"
 #include "peers/membership/member_checkpoint.h"
 #include "peers/membership/member_record.h"
@@ -105,7 +104,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
     buf_init(&out, SIZE_MAX);
     REQUIRE_OK(members_add(m, self, &self->id, NULL, "", 0));
-    REQUIRE_OK(members_raise_level(m, self, FEATURE_LEVEL_FLEET, 0));
+    REQUIRE_OK(members_raise_level(m, self, 0));
     REQUIRE_OK(member_sync_greet(&sync, m, &self->id, 1, 0, &out));
     for (size_t at = 0;
          at < len && node_frame_read(data + at, len - at, &f, &used) == ERR_OK;
@@ -119,7 +118,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
             check_screening(records);
         }
         sync.is_screened = members_is_consumer(m, &fuzz_key(FUZZ_OTHER)->id);
-        (void)!member_sync_receive(&sync, m, &f, true, at * 1000, 0);
+        (void)!member_sync_receive(&sync, m, &f, at * 1000, 0);
         compact(m);
         while (member_sync_has_more(&sync, m, at * 1000))
             REQUIRE_OK(member_sync_next(&sync, m, at * 1000, 0, &out));

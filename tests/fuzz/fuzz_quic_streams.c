@@ -67,18 +67,12 @@ struct input_step {
 
 /* The daemon must serve exactly these. The corpus has a conversation for each, and depends on
  * their order: append new ones. */
-static const struct fuzzed_protocol {
-    const char *alpn;
-    uint32_t raft_level;
-} protocols[] = {
-    {NODE_ALPN},          {BLOBS_ALPN},         {ENCODED_ALPN},
-    {TREES_ALPN},         {JOIN_ALPN},          {RELAY_ALPN},
-    {NODE_CALLS_ALPN},    {NODE_SERVICES_ALPN}, {NODE_LOGS_ALPN},
-    {SYNC_ALPN},          {SYNC_STREAMS_ALPN},  {GOSSIP_ALPN_ZERO},
-    {GOSSIP_ALPN_ONE},    {"/firn/raft/1", 1},  {"/firn/raft/2", 2},
-    {"/firn/raft/3", 3},  {"/firn/raft/4", 4},  {NODE_DRAIN_ALPN},
-    {NODE_PROGRESS_ALPN}, {"/firn/raft/5", 5},  {NODE_REPORTS_ALPN},
-    {NODE_ACCESS_ALPN},   {"/firn/raft/6", 6},
+static const char *const protocols[] = {
+    NODE_ALPN,         BLOBS_ALPN,       ENCODED_ALPN,      TREES_ALPN,
+    JOIN_ALPN,         RELAY_ALPN,       NODE_CALLS_ALPN,   NODE_SERVICES_ALPN,
+    NODE_LOGS_ALPN,    SYNC_ALPN,        SYNC_STREAMS_ALPN, GOSSIP_ALPN_ZERO,
+    GOSSIP_ALPN_ONE,   RAFT_ALPN,        NODE_DRAIN_ALPN,   NODE_PROGRESS_ALPN,
+    NODE_REPORTS_ALPN, NODE_ACCESS_ALPN,
 };
 
 /* The id of FUZZ_PEER, and the hashes of add_blob() and of two blobs that the corpus delivers. */
@@ -130,7 +124,7 @@ static struct member_side {
 static size_t find_row(const char *alpn)
 {
     for (size_t i = 0; i < COUNT(protocols); i++)
-        if (strcmp(protocols[i].alpn, alpn) == 0)
+        if (strcmp(protocols[i], alpn) == 0)
             return i;
     fprintf(stderr, "%s needs a row in `protocols` of %s\n", alpn, __FILE__);
     abort();
@@ -211,8 +205,7 @@ static void open_member(void)
     /* An endpoint cannot accept all of them, and a member never dials to join. */
     for (size_t i = 0; i < COUNT(protocols); i++)
         if (i != find_row(JOIN_ALPN))
-            accepted[len++] =
-                (struct quic_protocol){protocols[i].alpn, on_conn};
+            accepted[len++] = (struct quic_protocol){protocols[i], on_conn};
     REQUIRE_OK(addr_parse("127.0.0.1:8421", &at, NULL));
     quic_config_defaults(&cfg);
     cfg.loop = real.node->loop;
@@ -483,16 +476,12 @@ static void close_daemon(void)
 
 /* ---- steps ----------------------------------------------------------------*/
 
-static void dial_daemon(const struct fuzzed_protocol *p)
+static void dial_daemon(const char *alpn)
 {
     struct addr at;
 
-    /* The daemon refuses the protocols of lower levels than its cluster has. */
-    if (p->raft_level > 0)
-        consensus_set_level(node_kv_consensus(real.daemon->fleet->kv),
-                            p->raft_level);
     REQUIRE(quic_bound(real.node->quic, &at, 1) == 1);
-    REQUIRE_OK(quic_dial_fresh(member.quic, &real.node->key.id, &at, 1, p->alpn,
+    REQUIRE_OK(quic_dial_fresh(member.quic, &real.node->key.id, &at, 1, alpn,
                                1000, on_dialled, NULL, NULL));
     for (member.pending++; member.pending > 0;)
         run_round();
@@ -537,7 +526,7 @@ static void run_step(enum action action, size_t row, size_t age,
     char *reason;
 
     if (action == DIAL) {
-        dial_daemon(&protocols[row]);
+        dial_daemon(protocols[row]);
     } else if (action == OPEN || action == OPEN_UNI) {
         send_data(open_stream(row, action == OPEN_UNI), data);
     } else if (action == SKIP) {

@@ -90,8 +90,8 @@ static void check_consumer_frame(uint8_t type, struct slice content)
         calls++;
         return;
     }
-    REQUIRE(type == FRAME_RESUME || type == FRAME_RECEIVE);
-    if (type == FRAME_RECEIVE &&
+    REQUIRE(type == FRAME_RESUME || type == FRAME_LIGHT_ACK);
+    if (type == FRAME_LIGHT_ACK &&
         raft_read_message(content.ptr, content.len, &m) == ERR_OK)
         REQUIRE(m.type == RAFT_APPEND_ENTRIES_RESULT &&
                 m.append_entries_result.term <= OWN_TERM);
@@ -185,10 +185,9 @@ static void check_outcome(const struct mock_stream *s)
 
 static void run_stream(struct consensus *c, size_t piece)
 {
-    static const char *const alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
     struct mock_stream *s = mock_connect(
         (struct quic_protocol){
-            .alpn = alpns[0], .accept = consensus_accept, .arg = c},
+            .alpn = RAFT_ALPN, .accept = consensus_accept, .arg = c},
         (flags & IS_CALL) == 0);
 
     REQUIRE((s == NULL) == ((flags & IS_NON_MEMBER) != 0));

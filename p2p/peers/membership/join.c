@@ -38,10 +38,9 @@ static const char domain[] = "firn join 1";
 #define RECENT_GUESTS 128
 #define WARNING_MS 60000
 
-/* The first byte of a response. The last two verdicts are sent only in response to a request that
- * names the founder, because released versions reject them. */
-enum verdict { REFUSED, WELCOME, REFUSED_WITH_REASON, WELCOME_WITH_HINTS };
-/* A flag in the verdict of a welcome, from FEATURE_LEVEL_RELEASES on. */
+/* The first byte of a response. */
+enum verdict { WELCOME = 1, REFUSED_WITH_REASON, WELCOME_WITH_HINTS };
+/* A flag in the verdict of a welcome. */
 #define REQUIRES_LOGIN 0x40
 
 void join_cluster_id(const char *secret, struct hash *out)
@@ -112,7 +111,6 @@ struct join_request {
     uint8_t sig[KEY_SIG_LEN];
     char name[NODE_NAME_MAX + 1];
     uint64_t level; /* the highest feature level that the node supports */
-    bool has_founder;
     struct node_id founder; /* as named in the invitation */
 };
 
@@ -145,14 +143,10 @@ static bool read_request(const struct guest *g, struct join_request *out)
     struct cursor c;
 
     cursor_init(&c, g->request.ptr, g->request.len);
-    out->level = FEATURE_LEVEL_BASE;
-    if (!read_id(&c, &out->code) ||
-        !cursor_bytes(&c, out->sig, sizeof out->sig) ||
-        !field_name(&c, out->name) ||
-        (cursor_left(&c) > 0 && !cursor_varint(&c, &out->level)))
-        return false;
-    out->has_founder = cursor_left(&c) > 0;
-    return !out->has_founder || read_id(&c, &out->founder);
+    return read_id(&c, &out->code) &&
+           cursor_bytes(&c, out->sig, sizeof out->sig) &&
+           field_name(&c, out->name) && cursor_varint(&c, &out->level) &&
+           read_id(&c, &out->founder);
 }
 
 static void send_bytes(struct stream *s, const uint8_t *bytes, size_t len)
@@ -186,8 +180,8 @@ static bool should_warn(struct join *j, enum join_refusal refusal)
 static void refuse_guest(struct guest *g, enum join_refusal refusal,
                          const char *why)
 {
-    uint8_t bytes[REASON_MAX + 2] = {REFUSED};
-    size_t len = strnlen(why, REASON_MAX), at = 1;
+    uint8_t bytes[REASON_MAX + 2] = {REFUSED_WITH_REASON, (uint8_t)refusal};
+    size_t len = strnlen(why, REASON_MAX);
     char id[NODE_ID_SHORT_SIZE];
 
     node_id_short(guest_id(g), id);
@@ -195,12 +189,8 @@ static void refuse_guest(struct guest *g, enum join_refusal refusal,
         log_warn(LOG_PEERS, "node %s was refused admission: %s", id, why);
     else
         log_debug(LOG_PEERS, "node %s was refused admission: %s", id, why);
-    if (g->parsed.has_founder) {
-        bytes[0] = REFUSED_WITH_REASON;
-        bytes[at++] = (uint8_t)refusal;
-    }
-    memcpy(bytes + at, why, len);
-    send_bytes(g->stream, bytes, at + len);
+    memcpy(bytes + 2, why, len);
+    send_bytes(g->stream, bytes, 2 + len);
 }
 
 /* Returns the reason for a refusal, or NULL if the code admits this node. */
@@ -235,7 +225,7 @@ static const char *check_invitation(const struct join *j,
     return NULL;
 }
 
-/* `hints` is NULL for a guest that cannot parse them. */
+/* `hints` may be NULL. */
 static enum err write_cluster(const struct join_cluster *c,
                               const struct node_id *guest,
                               const struct join_hints *hints, struct buf *out)
@@ -291,8 +281,7 @@ static bool check_guest(struct guest *g, const struct join_cluster *c)
         refuse_guest(
             g, JOIN_NO_CLUSTER,
             "The node at the invitation's address is not in a cluster.");
-    else if (r->has_founder &&
-             !node_id_equal(&r->founder, members_founder(c->members)))
+    else if (!node_id_equal(&r->founder, members_founder(c->members)))
         refuse_guest(g, JOIN_OTHER_CLUSTER,
                      "The node at the invitation's address belongs to another "
                      "cluster.");
@@ -307,7 +296,7 @@ static bool check_guest(struct guest *g, const struct join_cluster *c)
     else if ((why = check_invitation(g->join, c, guest_id(g), &r->code)) !=
              NULL)
         refuse_invitation(g, c, &r->code, why);
-    else if (r->level < members_level(c->members))
+    else if (r->level < FEATURE_LEVEL)
         refuse_guest(
             g, JOIN_REFUSED,
             "The cluster uses features that the joining node's version of Firn "
@@ -367,8 +356,7 @@ static void welcome_guest(struct guest *g, const struct join_cluster *c,
     struct buf response;
 
     buf_init(&response, RESPONSE_MAX);
-    if (write_cluster(c, guest_id(g), g->parsed.has_founder ? hints : NULL,
-                      &response) == ERR_OK)
+    if (write_cluster(c, guest_id(g), hints, &response) == ERR_OK)
         send_bytes(g->stream, response.ptr, response.len);
     else
         refuse_guest(g, JOIN_REFUSED, err_text(ERR_NOMEM));
@@ -689,14 +677,13 @@ static enum err accept_cluster(const struct join_attempt *a, struct cursor *c,
     return e;
 }
 
-static void read_refusal(struct join_attempt *a, struct cursor *c,
-                         bool has_reason)
+static void read_refusal(struct join_attempt *a, struct cursor *c)
 {
     struct join_result r = {.err = ERR_ACCESS, .refusal = JOIN_UNEXPLAINED};
     uint8_t reason;
     size_t len;
 
-    if (has_reason && cursor_u8(c, &reason) && reason > JOIN_NOT_REFUSED &&
+    if (cursor_u8(c, &reason) && reason > JOIN_NOT_REFUSED &&
         reason <= JOIN_EXPELLED)
         r.refusal = (enum join_refusal)reason;
     len = cursor_left(c) < REASON_MAX ? cursor_left(c) : REASON_MAX;
@@ -739,11 +726,11 @@ static void read_response(struct join_attempt *a)
     struct cursor c;
 
     cursor_init(&c, a->response.ptr, a->response.len);
-    if (!cursor_u8(&c, &verdict) ||
+    if (!cursor_u8(&c, &verdict) || verdict < WELCOME ||
         (verdict & ~REQUIRES_LOGIN) > WELCOME_WITH_HINTS)
         fail_attempt(a, ERR_PROTO);
-    else if (verdict == REFUSED || verdict == REFUSED_WITH_REASON)
-        read_refusal(a, &c, verdict == REFUSED_WITH_REASON);
+    else if (verdict == REFUSED_WITH_REASON)
+        read_refusal(a, &c);
     else
         read_welcome(a, &c, verdict);
 }
@@ -800,7 +787,7 @@ static enum err send_request(struct join_attempt *a)
     field_put_bytes(&w, key.id.b, NODE_ID_LEN);
     field_put_bytes(&w, sig, sizeof sig);
     field_put_text(&w, a->search.name, strlen(a->search.name));
-    field_put_varint(&w, FEATURE_LEVEL_MAX);
+    field_put_varint(&w, FEATURE_LEVEL);
     field_put_bytes(&w, a->search.code.founder.b, NODE_ID_LEN);
     key_wipe(&key);
     e = field_end(&w);

@@ -89,7 +89,7 @@ enum join_refusal {
     JOIN_NOT_REFUSED,
     JOIN_NO_CLUSTER,    /* the node is not in a cluster */
     JOIN_OTHER_CLUSTER, /* its cluster has another founder */
-    JOIN_UNEXPLAINED,   /* a released version, which sends no reason */
+    JOIN_UNEXPLAINED,   /* the reason is unknown to this version */
     /* The following reasons come from members of the invitation's cluster. */
     JOIN_CANNOT_ADMIT, /* the member is ephemeral or a consumer */
     JOIN_REFUSED,      /* the invitation or the request is not acceptable */

@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "peers/membership/members_int.h"
 
 size_t checkpoint_count_accepted(const struct members *m)
@@ -232,8 +231,7 @@ enum err checkpoint_propose(struct members *m, const struct key *key,
     members_evaluate(m);
     if (members_get_signer(m, &key->id) == NULL)
         return ERR_ACCESS;
-    if (m->level < FEATURE_LEVEL_FLEET || m->len < min_ended ||
-        m->proposed_serial == m->next_serial)
+    if (m->len < min_ended || m->proposed_serial == m->next_serial)
         return ERR_OK;
     buf_init(&entries, (size_t)MEMBERS_MAX_RECORDS * MEMBER_ENDED_LEN);
     e = collect_ended(m, &entries);
@@ -269,7 +267,7 @@ enum err checkpoint_endorse(struct members *m, const struct key *key,
     members_evaluate(m);
     if (members_get_signer(m, &key->id) == NULL)
         return ERR_ACCESS;
-    if (m->level < FEATURE_LEVEL_FLEET || m->checkpoints == 0)
+    if (m->checkpoints == 0)
         return ERR_OK;
     old = find_endorsement(m, &key->id);
     if (old != NULL && !is_by_current_member(m, old))

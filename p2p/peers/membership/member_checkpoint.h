@@ -20,7 +20,7 @@ struct checkpoint_voters {
 };
 
 /* Sign checkpoints for the ended memberships, if there are at least `min_ended` (above 0) that no
- * checkpoint of a current member lists. Does nothing below FEATURE_LEVEL_FLEET.
+ * checkpoint of a current member lists.
  * ERR_ACCESS, ERR_LIMIT, ERR_NOMEM */
 ERR_RESULT enum err checkpoint_propose(struct members *m, const struct key *key,
                                        size_t min_ended, uint64_t now_ms);

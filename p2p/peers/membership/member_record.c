@@ -189,8 +189,7 @@ static bool read_body(struct cursor *c, struct member_record *r)
     case MEMBER_WITHDRAW:
         return true;
     case MEMBER_LEVEL:
-        return read_u32(c, FEATURE_LEVEL_MAX, &r->level) &&
-               r->level > FEATURE_LEVEL_BASE;
+        return read_u32(c, FEATURE_LEVEL, &r->level) && r->level > 1;
     }
     return false;
 }

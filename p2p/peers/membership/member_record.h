@@ -23,12 +23,11 @@ enum member_kind {
     MEMBER_REMOVE,
     MEMBER_INVITE,
     MEMBER_WITHDRAW,
-    MEMBER_LEVEL, /* requires FEATURE_LEVEL_SNAPSHOT_HASH or higher */
-    /* The following kinds require FEATURE_LEVEL_FLEET. */
+    MEMBER_LEVEL,
     MEMBER_EXPIRE, /* parsed as a REMOVE with MEMBER_EXPIRED */
     MEMBER_CHECKPOINT,
     MEMBER_ENDORSE,
-    MEMBER_DEMOTE /* requires FEATURE_LEVEL_CONSUMERS */
+    MEMBER_DEMOTE
 };
 
 /* How a membership ended. If several removals are concurrent, the highest value applies. */
@@ -45,12 +44,12 @@ struct member_ended {
 #define MEMBER_ENDED_LEN 44
 
 /* The bits of the flag byte of an ADD and of an INVITE. */
-#define MEMBER_HAS_CODE 1     /* ADD */
-#define MEMBER_IS_REUSABLE 1  /* INVITE */
-#define MEMBER_IS_EPHEMERAL 2 /* requires FEATURE_LEVEL_FLEET */
-#define MEMBER_IS_CONSUMER 4  /* requires FEATURE_LEVEL_CONSUMERS */
-#define MEMBER_REPLACES 8 /* of consumers; requires FEATURE_LEVEL_RELEASES */
-#define MEMBER_HAS_CREATOR 16 /* INVITE; requires FEATURE_LEVEL_DIGESTS */
+#define MEMBER_HAS_CODE 1    /* ADD */
+#define MEMBER_IS_REUSABLE 1 /* INVITE */
+#define MEMBER_IS_EPHEMERAL 2
+#define MEMBER_IS_CONSUMER 4
+#define MEMBER_REPLACES 8     /* of consumers */
+#define MEMBER_HAS_CREATOR 16 /* INVITE */
 
 /* If only some kinds of record use a field, the field's comment names those kinds. */
 struct member_record {

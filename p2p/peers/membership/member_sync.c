@@ -110,12 +110,6 @@ static void begin_resend(struct member_sync *s, size_t buckets)
     memset(s->wanted, 0, sizeof s->wanted);
 }
 
-static void resend_all(struct member_sync *s)
-{
-    begin_resend(s, 1);
-    s->wanted[0] = 1;
-}
-
 static enum err read_summary(struct member_sync *s, const struct members *m,
                              struct slice theirs, uint64_t wall_ms)
 {
@@ -143,7 +137,8 @@ static enum err read_summary(struct member_sync *s, const struct members *m,
 void member_sync_send_all(struct member_sync *s, const struct members *m)
 {
     *s = (struct member_sync){.is_open = true, .next = m->next_serial};
-    resend_all(s);
+    begin_resend(s, 1);
+    s->wanted[0] = 1;
     s->next = UINT64_MAX;
 }
 
@@ -165,8 +160,8 @@ static void note_fingerprint(struct member_sync *s, const struct members *m,
 }
 
 enum err member_sync_receive(struct member_sync *s, struct members *m,
-                             const struct node_frame *f, bool has_summaries,
-                             uint64_t now_ms, uint64_t wall_ms)
+                             const struct node_frame *f, uint64_t now_ms,
+                             uint64_t wall_ms)
 {
     enum node_members_part part;
     struct slice body;
@@ -175,7 +170,6 @@ enum err member_sync_receive(struct member_sync *s, struct members *m,
 
     if (e != ERR_OK)
         return e;
-    s->has_summaries = has_summaries;
     s->refused = 0;
     if (part == NODE_MEMBERS_SUMMARY)
         e = read_summary(s, m, body, wall_ms);
@@ -201,10 +195,8 @@ static bool must_compare(const struct member_sync *s, const struct members *m,
 {
     return s->is_different && now_ms >= s->compare_ms &&
            !hash_equal(&s->peer_sum, &m->sum) &&
-           (s->has_summaries || !s->is_resending) &&
            !(s->has_compared && hash_equal(&s->compared_own, &m->sum) &&
-             (!s->has_summaries ||
-              hash_equal(&s->compared_peer, &s->peer_sum)));
+             hash_equal(&s->compared_peer, &s->peer_sum));
 }
 
 bool member_sync_is_behind(const struct member_sync *s, const struct members *m,
@@ -308,10 +300,7 @@ enum err member_sync_next(struct member_sync *s, const struct members *m,
     if (!member_sync_has_more(s, m, now_ms))
         return ERR_OK;
     if (must_compare(s, m, now_ms)) {
-        if (s->has_summaries)
-            e = write_summary(m, wall_ms, out);
-        else
-            resend_all(s);
+        e = write_summary(m, wall_ms, out);
         if (e != ERR_OK)
             return e;
         s->has_compared = true;

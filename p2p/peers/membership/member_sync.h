@@ -2,8 +2,7 @@
  *
  * Each node forwards new records. If the fingerprints differ after the greeting, a node sends a
  * summary: a short checksum for each bucket of records. The peer responds with the records of the
- * buckets that differ. A peer that cannot read summaries receives all records instead. The caller
- * takes one frame at a time, and so sets the pace.
+ * buckets that differ. The caller takes one frame at a time, and so sets the pace.
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
@@ -25,7 +24,6 @@ struct member_sync {
         hold_serial; /* the list's next serial number at the latest check */
     size_t refused;  /* records of the latest frame that failed the screening */
     bool is_open;
-    bool has_summaries; /* the peer reads them */
     uint64_t source;
     uint64_t next; /* the serial number of the next record to forward */
     uint64_t
@@ -59,8 +57,7 @@ void member_sync_send_all(struct member_sync *s, const struct members *m);
 ERR_RESULT enum err member_sync_receive(struct member_sync *s,
                                         struct members *m,
                                         const struct node_frame *f,
-                                        bool has_summaries, uint64_t now_ms,
-                                        uint64_t wall_ms);
+                                        uint64_t now_ms, uint64_t wall_ms);
 
 /* True if the peer waits for records or a summary, as opposed to records that are only new. */
 bool member_sync_is_behind(const struct member_sync *s, const struct members *m,

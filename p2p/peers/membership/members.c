@@ -458,7 +458,7 @@ enum err members_new(const struct hash *cluster, const struct node_id *founder,
         return ERR_NOMEM;
     m->cluster = *cluster;
     m->founder = *founder;
-    m->level = FEATURE_LEVEL_BASE;
+    m->level = 1;
     map_init(&m->by_hash, HASH_SIZE, MEMBERS_MAX_RECORDS);
     *out = m;
     return ERR_OK;
@@ -947,8 +947,7 @@ bool members_is_light(const struct members *m, const struct node_id *id)
 {
     const struct cluster_member *one = m != NULL ? members_get(m, id) : NULL;
 
-    return one != NULL && one->is_consumer &&
-           members_level(m) >= FEATURE_LEVEL_RELEASES;
+    return one != NULL && one->is_consumer;
 }
 
 bool member_can_sign(const struct cluster_member *one)
@@ -1144,9 +1143,7 @@ enum err members_end_record(struct members *m, const struct key *key,
 
 static bool is_full(const struct members *m)
 {
-    return m->len >= (m->level >= FEATURE_LEVEL_FLEET
-                          ? MEMBERS_FULL_RECORDS
-                          : MEMBERS_FULL_RECORDS_OLD);
+    return m->len >= MEMBERS_FULL_RECORDS;
 }
 
 /* Returns the epoch for a new membership of `id`. This epoch is higher than the epoch of every
@@ -1267,8 +1264,6 @@ enum err members_demote(struct members *m, const struct key *key,
 
     if (by == NULL)
         return ERR_ACCESS;
-    if (m->level < FEATURE_LEVEL_CONSUMERS)
-        return ERR_UNSUPPORTED;
     if (one == NULL)
         return ERR_NOT_FOUND;
     if (one->is_consumer)
@@ -1297,25 +1292,14 @@ enum err members_expire(struct members *m, const struct key *key,
     return members_end_record(m, key, &b, &w);
 }
 
-static uint32_t level_of_terms(const struct members_code *code)
-{
-    return code->replaces       ? FEATURE_LEVEL_RELEASES
-           : code->is_consumer  ? FEATURE_LEVEL_CONSUMERS
-           : code->is_ephemeral ? FEATURE_LEVEL_FLEET
-                                : FEATURE_LEVEL_BASE;
-}
-
 enum err members_announce(struct members *m, const struct key *key,
                           const struct members_code *code)
 {
     const struct cluster_member *by = members_get_signer(m, &key->id);
-    bool has_creator =
-        *code->created_by != '\0' && m->level >= FEATURE_LEVEL_DIGESTS;
+    bool has_creator = *code->created_by != '\0';
     struct field_writer w;
     struct buf b;
 
-    if (m->level < level_of_terms(code))
-        return ERR_UNSUPPORTED;
     if (by == NULL)
         return ERR_ACCESS;
     if (is_full(m))
@@ -1341,8 +1325,6 @@ enum err members_renew(struct members *m, const struct key *key,
 
     if (!members_code(m, code, &known))
         return ERR_NOT_FOUND;
-    if (m->level < FEATURE_LEVEL_DIGESTS)
-        return ERR_UNSUPPORTED;
     if (!node_id_equal(&known.by, &key->id))
         return ERR_ACCESS;
     known.expires_ms = expires_ms;
@@ -1407,17 +1389,16 @@ enum err members_revoke(struct members *m, const struct key *key,
 }
 
 enum err members_raise_level(struct members *m, const struct key *key,
-                             uint32_t level, uint64_t now_ms)
+                             uint64_t now_ms)
 {
     const struct cluster_member *by = members_get_signer(m, &key->id);
     struct field_writer w;
     struct buf b;
 
-    assert(level > m->level && level <= FEATURE_LEVEL_MAX);
     if (by == NULL)
         return ERR_ACCESS;
     w = member_record_begin(&b, MEMBER_LEVEL, &by->id, &by->id, by->epoch,
                             now_ms);
-    field_put_varint(&w, level);
+    field_put_varint(&w, FEATURE_LEVEL);
     return members_end_record(m, key, &b, &w);
 }

@@ -98,8 +98,7 @@ const struct cluster_member *members_next(const struct members *m, size_t *it);
 size_t members_len(const struct members *m);
 /* True if `id` is a consumer, or was one when its latest membership ended. */
 bool members_is_consumer(const struct members *m, const struct node_id *id);
-/* Is `id` a light consumer, which receives no state of other consumers? Every current consumer is
- * light from FEATURE_LEVEL_RELEASES on. `m` may be NULL. */
+/* Is `id` a consumer now? It is light: it receives no state of other consumers. `m` may be NULL. */
 bool members_is_light(const struct members *m, const struct node_id *id);
 /* True if the member may change the list: it is neither ephemeral nor a consumer. */
 bool member_can_sign(const struct cluster_member *one);
@@ -137,7 +136,7 @@ bool members_code(const struct members *m, const struct node_id *id,
 bool members_next_code(const struct members *m, uint64_t now_ms, size_t *it,
                        struct members_code *out);
 
-/* The feature level of the cluster: FEATURE_LEVEL_BASE to FEATURE_LEVEL_MAX. */
+/* The highest level of a LEVEL record that counts, or 1 if there is none. */
 uint32_t members_level(const struct members *m);
 
 /* A fingerprint that is equal on nodes with the same records, apart from those of invitations. */
@@ -166,7 +165,6 @@ ERR_RESULT enum err members_add(struct members *m, const struct key *key,
 ERR_RESULT enum err members_remove(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
 /* Makes the member `id` a consumer. The nodes that it has admitted stay members.
- *   ERR_UNSUPPORTED  the cluster is below FEATURE_LEVEL_CONSUMERS
  *   ERR_NOT_FOUND    `id` is not a member
  *   ERR_EXISTS       `id` is already a consumer
  *   ERR_INVALID      `id` is the signer, which could be the last member that may sign
@@ -178,14 +176,12 @@ ERR_RESULT enum err members_demote(struct members *m, const struct key *key,
  *   ERR_INVALID    `id` is not ephemeral */
 ERR_RESULT enum err members_expire(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
-/* Announce an invitation. `code->by` and the fields on its use are ignored, and so is `created_by`
- * below FEATURE_LEVEL_DIGESTS. Returns ERR_UNSUPPORTED if the level does not allow its terms. */
+/* Announce an invitation. `code->by` and the fields on its use are ignored. */
 ERR_RESULT enum err members_announce(struct members *m, const struct key *key,
                                      const struct members_code *code);
 /* Postpone the expiry of an invitation. It keeps its time of creation, so that it still refuses the
  * nodes that were removed since then.
  *   ERR_NOT_FOUND    members_code() does not find it
- *   ERR_UNSUPPORTED  the cluster is below FEATURE_LEVEL_DIGESTS
  *   ERR_ACCESS       another member has announced it, with whose removal it must end */
 ERR_RESULT enum err members_renew(struct members *m, const struct key *key,
                                   const struct node_id *code,
@@ -195,15 +191,13 @@ ERR_RESULT enum err members_invite(struct members *m, const struct key *key,
                                    const struct node_id *code,
                                    uint64_t expires_ms, bool is_reusable,
                                    uint64_t now_ms);
-/* As members_invite(), for ephemeral members. Returns ERR_UNSUPPORTED if the cluster is below
- * FEATURE_LEVEL_FLEET. */
+/* As members_invite(), for ephemeral members. */
 ERR_RESULT enum err members_invite_ephemeral(struct members *m,
                                              const struct key *key,
                                              const struct node_id *code,
                                              uint64_t expires_ms,
                                              bool is_reusable, uint64_t now_ms);
-/* As members_invite(), for consumers. Returns ERR_UNSUPPORTED if the cluster is below
- * FEATURE_LEVEL_CONSUMERS, or with `replaces` below FEATURE_LEVEL_RELEASES. */
+/* As members_invite(), for consumers. */
 ERR_RESULT enum err members_invite_consumer(struct members *m,
                                             const struct key *key,
                                             const struct node_id *code,
@@ -213,11 +207,9 @@ ERR_RESULT enum err members_invite_consumer(struct members *m,
 /* Revoke an invitation. Returns ERR_NOT_FOUND if members_code() does not find it. */
 ERR_RESULT enum err members_revoke(struct members *m, const struct key *key,
                                    const struct node_id *code, uint64_t now_ms);
-/* Raise the feature level. Asserts that `level` is above members_level() and at most
- * FEATURE_LEVEL_MAX. The caller must have checked that every member supports `level`. */
+/* Add a LEVEL record for FEATURE_LEVEL. */
 ERR_RESULT enum err members_raise_level(struct members *m,
-                                        const struct key *key, uint32_t level,
-                                        uint64_t now_ms);
+                                        const struct key *key, uint64_t now_ms);
 
 /* ---- records as bytes ---------------------------------------------------*/
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -76,8 +77,8 @@ json_t *json_feature_level(const struct node *n)
 {
     if (n->cluster.now == NULL || !node_is_member(n, &n->key.id))
         return json_null();
-    return json_pack("{s:i, s:i, s:[]}", "current", 6, "supported", 6,
-                     "held_back_by");
+    return json_pack("{s:i, s:i, s:[]}", "current", FEATURE_LEVEL, "supported",
+                     FEATURE_LEVEL, "held_back_by");
 }
 
 static void node_release(void *arg)

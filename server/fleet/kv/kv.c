@@ -237,7 +237,6 @@ static void on_cluster(bool is_new, void *arg)
         return;
     }
     join_cluster_id(n->cluster.now->secret, &id);
-    consensus_set_level(kv->consensus, members_level(n->cluster.now->members));
     consensus_enter(kv->consensus, &id, is_new);
 }
 

@@ -52,7 +52,7 @@ const ALERTS_BY_CODE = {
   signature_refused: ['SignatureRefused'], signature_expiring: ['SignatureExpires'],
   counters_not_saved: ['CountersNotSaved'],
   ...Object.fromEntries(['no_full_member', 'member_stalled', 'member_full', 'member_open', 'members_offline',
-    'members_outdated', 'anonymous_tokens', 'peer_cloned', 'networks_ignored', 'service_offline', 'credential_expiring',
+    'members_outdated', 'anonymous_tokens', 'peer_cloned', 'service_offline', 'credential_expiring',
     'image_conflict', 'replica_failed', 'replica_refused', 'follower_stopped', 'follower_outdated',
     'keys_ahead', 'keys_differ', 'keys_discarded', 'keys_replaced',
   ].map((code) => [code, ['ClusterWarning']])),

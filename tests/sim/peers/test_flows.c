@@ -1,5 +1,4 @@
 /* The recipients of flow records, and the cost of a watch to other nodes. */
-#include "base/feature_level.h"
 #include "peers/flows.h"
 #include "world.inc.h"
 
@@ -32,7 +31,7 @@ static struct world *fleet_new(void)
     for (size_t i = 0; i < NODES; i++)
         CHECK_OK(
             members_add(list, founder, &w->node[i].key.id, NULL, "", WALL));
-    CHECK_OK(members_raise_level(list, founder, FEATURE_LEVEL_RELEASES, WALL));
+    CHECK_OK(members_raise_level(list, founder, WALL));
     for (size_t i = FULL_MEMBERS; i < NODES; i++)
         CHECK_OK(members_demote(list, founder, &w->node[i].key.id, WALL));
     for (size_t i = 0; i < NODES; i++) {

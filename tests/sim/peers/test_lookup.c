@@ -4,7 +4,6 @@
 #define MAX_NODES 300
 #include "world.inc.h"
 
-#include "base/feature_level.h"
 #include "peers/leaves.h"
 
 #define TIMEOUT_MS 3000
@@ -210,8 +209,8 @@ static struct cost cost(const struct world *w)
     return since;
 }
 
-/* Every `old_every`th member cannot forward queries; 0: all can. The last member is not started. */
-static struct world *cluster(uint64_t seed, size_t old_every)
+/* The last member is not started. */
+static struct world *cluster(uint64_t seed)
 {
     struct world *w = world_new(seed);
     size_t len = is_long() ? MAX_NODES : 40;
@@ -223,7 +222,7 @@ static struct world *cluster(uint64_t seed, size_t old_every)
     w->on_action = on_action;
     w->may = may;
     for (size_t i = 0; i < len; i++)
-        w->node[world_node(w)].is_old = old_every > 0 && i % old_every == 1;
+        (void)world_node(w);
     for (size_t i = 0; i + 1 < len; i++) {
         world_start(w, i);
         if (i > 0)
@@ -388,7 +387,7 @@ static size_t count_links(const struct world *w)
 
 TEST(lookup, a_settled_cluster)
 {
-    struct world *w = cluster(1, 0);
+    struct world *w = cluster(1);
     size_t links = count_links(w);
 
     check_miss(w, false);
@@ -407,7 +406,7 @@ TEST(lookup, a_settled_cluster)
 
 TEST(lookup, members_die_return_and_are_partitioned)
 {
-    struct world *w = cluster(2, 0);
+    struct world *w = cluster(2);
     size_t newcomer = w->len - 1;
     const struct outcome *o;
     uint64_t request;
@@ -450,7 +449,7 @@ TEST(lookup, members_die_return_and_are_partitioned)
 
 TEST(lookup, a_slow_tree_causes_no_dials)
 {
-    struct world *w = cluster(5, 0);
+    struct world *w = cluster(5);
 
     w->delay_ms = 150;
     cost(w);
@@ -461,21 +460,12 @@ TEST(lookup, a_slow_tree_causes_no_dials)
 
 TEST(lookup, few_members_are_dialled_when_all_have_a_part)
 {
-    struct world *w = cluster(5, 0);
+    struct world *w = cluster(5);
 
     memset(sim.is_copy, true, sizeof sim.is_copy);
     cost(w);
     CHECK_EQ_U64(look(w, 3, false, LOOKUP_MEMBERS)->holders, 0);
     CHECK_EQ_U64(cost(w).dials, 8);
-    world_free(w);
-}
-
-TEST(lookup, a_third_of_the_members_cannot_forward)
-{
-    struct world *w = cluster(3, 3);
-
-    check_found(w, 12);
-    CHECK_EQ_U64(count_missing(look(w, 0, false, LOOKUP_MEMBERS)), 0);
     world_free(w);
 }
 
@@ -530,7 +520,7 @@ TEST(lookup, a_member_whose_proof_once_looked_wrong_is_dialled)
 static struct members *fleet_list;
 
 /* The first `full` nodes are full members, and the others are consumers. */
-static struct world *fleet_of(size_t len, size_t full, uint32_t level)
+static struct world *fleet_of(size_t len, size_t full)
 {
     struct world *w = world_new(full);
     const struct key *founder = &w->node[0].key;
@@ -548,7 +538,6 @@ static struct world *fleet_of(size_t len, size_t full, uint32_t level)
     for (size_t i = 0; i < w->len; i++)
         CHECK_OK(members_add(fleet_list, founder, &w->node[i].key.id, NULL, "",
                              WALL));
-    CHECK_OK(members_raise_level(fleet_list, founder, level, WALL));
     for (size_t i = full; i < w->len; i++)
         CHECK_OK(members_demote(fleet_list, founder, &w->node[i].key.id, WALL));
     for (size_t i = 0; i < w->len; i++) {
@@ -560,9 +549,9 @@ static struct world *fleet_of(size_t len, size_t full, uint32_t level)
     return w;
 }
 
-static struct world *fleet(size_t full, uint32_t level)
+static struct world *fleet(size_t full)
 {
-    return fleet_of(24, full, level);
+    return fleet_of(24, full);
 }
 
 static void free_fleet(struct world *w)
@@ -604,7 +593,7 @@ static uint64_t received_from(const struct world *w, size_t first,
 
 TEST(lookup, a_leaf_sees_other_leaves_only_in_its_view)
 {
-    struct world *w = fleet(3, FEATURE_LEVEL_RELEASES);
+    struct world *w = fleet(3);
     struct core *leaf = w->node[9].core;
     struct node_have haves[] = {{blob, NODE_HAVE_WHOLE, 5, 5},
                                 {blob, NODE_HAVE_WHOLE, 1 << 20, 1 << 20}};
@@ -639,7 +628,7 @@ TEST(lookup, a_leaf_sees_other_leaves_only_in_its_view)
 
 TEST(lookup, leaves_are_asked_after_the_full_members)
 {
-    struct world *w = fleet(6, FEATURE_LEVEL_RELEASES);
+    struct world *w = fleet(6);
 
     check_leaves(w, 6);
     sim.holds[1] = true;
@@ -657,7 +646,7 @@ TEST(lookup, leaves_are_asked_after_the_full_members)
 
 TEST(lookup, leaves_link_to_neighbours_until_the_members_return)
 {
-    struct world *w = fleet(3, FEATURE_LEVEL_RELEASES);
+    struct world *w = fleet(3);
 
     for (size_t i = 0; i < w->len; i++)
         world_kill(w, i);
@@ -678,7 +667,7 @@ TEST(lookup, leaves_link_to_neighbours_until_the_members_return)
 
 TEST(lookup, many_leaves_return_to_their_member_in_turns)
 {
-    struct world *w = fleet_of(80, 1, FEATURE_LEVEL_RELEASES);
+    struct world *w = fleet_of(80, 1);
     size_t linked = 0;
 
     world_kill(w, 0);
@@ -691,19 +680,5 @@ TEST(lookup, many_leaves_return_to_their_member_in_turns)
         CHECK(second < 35 && world_connected(w, 0) <= linked + 40);
         linked = world_connected(w, 0);
     }
-    free_fleet(w);
-}
-
-TEST(lookup, consumers_become_leaves_when_the_level_rises)
-{
-    struct world *w = fleet(3, FEATURE_LEVEL_CONSUMERS);
-
-    CHECK_EQ_U64(count_online(w, 9), w->len);
-    CHECK_OK(members_raise_level(fleet_list, &w->node[0].key,
-                                 FEATURE_LEVEL_RELEASES, WALL));
-    for (size_t i = 0; i < w->len; i++)
-        world_step(w, i, &(struct core_event){.kind = CORE_CLUSTER});
-    world_run(w, 30000);
-    check_leaves(w, 3);
     free_fleet(w);
 }

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/feature_level.h"
 #include "peers/membership/member_checkpoint.h"
 #include "peers/membership/member_sync.h"
 #include "test.h"
@@ -74,7 +73,7 @@ static void deliver(struct sim_link *l, size_t to, struct buf *frames)
         CHECK_OK(
             node_frame_read(frames->ptr + at, frames->len - at, &f, &used));
         CHECK_OK(member_sync_receive(&l->sync[to], nodes[l->node[to]].list, &f,
-                                     true, now_ms, WALL_MS));
+                                     now_ms, WALL_MS));
     }
     bytes_sent += frames->len;
     buf_clear(frames);
@@ -248,8 +247,7 @@ static void create_cluster(void)
     CHECK_OK(members_new(&cluster, &founder, &nodes[0].list));
     for (size_t i = 0; i < PERMANENT; i++)
         admit(i, 0);
-    CHECK_OK(members_raise_level(nodes[0].list, &nodes[0].key,
-                                 FEATURE_LEVEL_FLEET, WALL_MS));
+    CHECK_OK(members_raise_level(nodes[0].list, &nodes[0].key, WALL_MS));
     CHECK_OK(members_invite_ephemeral(nodes[0].list, &nodes[3].key, &code,
                                       UINT64_MAX, true, WALL_MS));
     for (size_t i = PERMANENT; i < NODES; i++)
@@ -339,8 +337,7 @@ TEST(member_list, consumers_get_admissions_in_batches_and_removals_at_once)
     code = make_key(UINT32_MAX).id;
     CHECK_OK(members_new(&cluster, &founder, &member->list));
     admit(0, 0);
-    CHECK_OK(members_raise_level(member->list, &member->key,
-                                 FEATURE_LEVEL_RELEASES, WALL_MS));
+    CHECK_OK(members_raise_level(member->list, &member->key, WALL_MS));
     CHECK_OK(members_invite_consumer(member->list, &member->key, &code,
                                      UINT64_MAX, true, false, false, WALL_MS));
     admit(CONSUMER, 0);

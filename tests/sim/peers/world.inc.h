@@ -66,7 +66,6 @@ struct sim_node {
     uint64_t left[MAX_NODES];     /* how often that peer left CONNECTED */
     enum peer_state seen[MAX_NODES];
     bool is_looking;
-    bool is_old; /* its peers do not see NODE_CAP_QUERY */
 };
 
 struct world {
@@ -320,17 +319,6 @@ static void close_pipe(struct world *w, size_t i, const struct core_action *a)
     push(w, a->conn, 1 - mine, m);
 }
 
-/* In HELLO, the capabilities follow a version of one byte. */
-static void hide_capability(struct msg *m)
-{
-    struct node_frame f;
-    size_t used;
-
-    CHECK_OK(node_frame_read(m->bytes, m->len, &f, &used));
-    if (f.type == NODE_MSG_HELLO)
-        m->bytes[f.body + 1 - m->bytes] &= (uint8_t)~NODE_CAP_QUERY;
-}
-
 static void send_bytes(struct world *w, size_t i, const struct core_action *a)
 {
     struct pipe *p = w->pipes[a->conn - 1];
@@ -340,8 +328,6 @@ static void send_bytes(struct world *w, size_t i, const struct core_action *a)
     if (!p->is_up[mine])
         return;
     m = new_msg(w->node[i].acts.bytes.ptr + a->begin, a->end - a->begin);
-    if (w->node[i].is_old)
-        hide_capability(m);
     core_count_sent(w->node[i].core, m->bytes, m->len);
     push(w, a->conn, 1 - mine, m);
 }
@@ -652,7 +638,7 @@ static void world_start(struct world *w, size_t i)
     struct sim_node *n = &w->node[i];
     struct core_config cfg = {.key = &n->key,
                               .name = "node",
-                              .agent = "firn/0.1.0",
+                              .agent = "firn/" FIRN_VERSION,
                               .session = world_chance(w, UINT64_MAX),
                               .members = w->members,
                               .max_links = w->max_links,

@@ -54,7 +54,7 @@ static inline void rig_init(struct rig *r)
         CHECK_OK(addr_parse(text, &r->addr[i], NULL));
     }
     r->cfg = (struct core_config){.name = "self",
-                                  .agent = "firn/0.1.0",
+                                  .agent = "firn/" FIRN_VERSION,
                                   .session = 42,
                                   .max_links = 32,
                                   .dead_ms = 12000,
@@ -178,7 +178,7 @@ static inline void rig_hello(struct rig *r, uint64_t conn, uint64_t session)
 {
     struct buf b = rig_buf();
     struct node_hello h = {.version = NODE_VERSION,
-                           .capabilities = NODE_CAP_RECORDS | NODE_CAP_HAVE,
+                           .capabilities = NODE_CAPS,
                            .session = session,
                            .name = {"peer", 4},
                            .agent = {"firn/9", 6}};

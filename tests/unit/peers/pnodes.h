@@ -124,7 +124,7 @@ static UNUSED void pnode_begin_start(struct pnode *n)
     n->cfg.key = &n->key;
     n->cfg.store = n->store;
     n->cfg.name = n->name;
-    n->cfg.agent = "firn/0.1.0";
+    n->cfg.agent = "firn/" FIRN_VERSION;
     CHECK_OK(peers_new(&n->cfg, &n->peers));
     peers_listen(n->peers, on_news, n);
     pnode_listen(n);

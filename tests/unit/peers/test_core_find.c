@@ -2,11 +2,11 @@
 #include "core_rig.h"
 #include "crypto/cluster.h"
 
-static void greet(struct rig *r, size_t i, uint64_t conn, uint64_t capabilities)
+static void greet(struct rig *r, size_t i, uint64_t conn)
 {
     struct buf b = rig_buf();
     struct node_hello h = {.version = NODE_VERSION,
-                           .capabilities = capabilities,
+                           .capabilities = NODE_CAPS,
                            .session = 1000 + i,
                            .name = {"peer", 4},
                            .agent = {"firn/9", 6}};
@@ -30,18 +30,16 @@ static void prove(struct rig *r, size_t i, uint64_t conn, const char *secret)
 
 static const struct slice disk = {(const uint8_t *)"disk.img", 8};
 
-/* Connection 1 is a member, 2 is a non-member, 3 a member with an earlier version. */
+/* Connection 1 is a member, 2 is a non-member. */
 static void start(struct rig *r)
 {
     rig_init(r);
     cluster_key("ours", "member", "", &r->cfg.cluster);
     rig_start(r);
-    greet(r, HIGHER, 1, NODE_CAP_MEMBER | NODE_CAP_FIND);
-    greet(r, LOWER, 2, NODE_CAP_MEMBER | NODE_CAP_FIND);
-    greet(r, LOWER + 1, 3, NODE_CAP_MEMBER);
+    greet(r, HIGHER, 1);
+    greet(r, LOWER, 2);
     prove(r, HIGHER, 1, "ours");
     prove(r, LOWER, 2, "theirs");
-    prove(r, LOWER + 1, 3, "ours");
 }
 
 /* The caller clears `b`, from which an action borrows the name. */
@@ -56,7 +54,7 @@ static void ask(struct rig *r, uint64_t conn, struct buf *b)
     rig_step(r, e);
 }
 
-TEST(core_find, only_members_that_support_the_query_receive_it)
+TEST(core_find, only_members_receive_the_query)
 {
     struct node_frame f;
     struct slice name;
@@ -71,7 +69,6 @@ TEST(core_find, only_members_that_support_the_query_receive_it)
     CHECK_EQ_U64(request, 7);
     CHECK_MEM(name.ptr, name.len, "disk.img", 8);
     CHECK(!rig_sends(&r, 2, NODE_MSG_FIND, &f));
-    CHECK(!rig_sends(&r, 3, NODE_MSG_FIND, &f));
     rig_clear(&r);
 }
 

@@ -171,7 +171,7 @@ TEST(core_member, one_with_another_secret_is_a_peer_like_any)
     rig_clear(&r);
 }
 
-TEST(core_member, we_prove_it_to_whoever_takes_that)
+TEST(core_member, the_proof_follows_the_greeting)
 {
     struct node_frame f;
     struct hash got, want;
@@ -182,12 +182,6 @@ TEST(core_member, we_prove_it_to_whoever_takes_that)
     CHECK_OK(node_read_member(&f, &got));
     cluster_proof(&r.cfg.cluster, &r.self.id, &r.peer[LOWER].id, &want);
     CHECK(hash_equal_secret(&got, &want));
-    rig_clear(&r);
-
-    rig_init(&r);
-    rig_start(&r);
-    rig_connect(&r, LOWER, CONN);
-    CHECK(!rig_sends(&r, CONN, NODE_MSG_MEMBER, &f));
     rig_clear(&r);
 }
 
@@ -215,5 +209,47 @@ TEST(core_member, without_a_secret_those_who_are_near_belong_to_it)
     rig_seen_from(&r, HIGHER, CORE_SEEN, PEER_SOURCE_LAN);
     CHECK(rig_tells(&r, HIGHER, CORE_NEWS_MEMBER));
     CHECK(rig_peer(&r, HIGHER)->is_member);
+    rig_clear(&r);
+}
+
+static void greet_as(struct rig *r, uint64_t conn, const char *agent)
+{
+    struct buf b = rig_buf();
+    struct node_hello h = {.version = NODE_VERSION,
+                           .capabilities = NODE_CAPS,
+                           .session = conn,
+                           .name = {"peer", 4},
+                           .agent = {agent, strlen(agent)}};
+
+    rig_up(r, HIGHER, conn, false, true);
+    CHECK_OK(node_write_hello(&b, &h));
+    rig_frame(r, conn, &b);
+}
+
+TEST(core_member, an_outdated_version_is_refused_until_it_is_upgraded)
+{
+    static const char *const outdated[] = {"firn/0.8.0", "firn/0.1.0",
+                                           "firn/0.8.12"};
+    static const char *const accepted[] = {"firn/0.9.0", "firn/0.10.0",
+                                           "firn/1.0.0", "other/0.1"};
+    uint64_t conn = CONN;
+    struct rig r;
+
+    start(&r, "ours");
+    for (size_t i = 0; i < sizeof accepted / sizeof *accepted; i++) {
+        greet_as(&r, ++conn, outdated[i % 3]);
+        CHECK(rig_closes(&r, conn, NODE_CLOSE_OUTDATED));
+        CHECK(rig_tells(&r, HIGHER, CORE_NEWS_OUTDATED));
+        CHECK_EQ_U64(rig_state(&r, HIGHER), PEER_FAILED);
+        CHECK_STR(rig_peer(&r, HIGHER)->last_error, PEER_OUTDATED_REASON);
+        /* The log has one line for all attempts. */
+        greet_as(&r, ++conn, outdated[i % 3]);
+        CHECK(!rig_tells(&r, HIGHER, CORE_NEWS_OUTDATED));
+
+        greet_as(&r, ++conn, accepted[i]);
+        CHECK_EQ_U64(rig_state(&r, HIGHER), PEER_CONNECTED);
+        CHECK(!core_is_outdated(r.core, &r.peer[HIGHER].id));
+        rig_closed(&r, conn, NODE_CLOSE_BYE);
+    }
     rig_clear(&r);
 }

@@ -1,6 +1,5 @@
 #include "peers/membership/member_checkpoint.h"
 
-#include "base/feature_level.h"
 #include "member_history.inc.h"
 #include "peers/membership/member_sync.h"
 
@@ -43,7 +42,7 @@ static struct members *create_cluster(int last)
 
     for (int i = 0; i <= last; i++)
         add(m, 0, i);
-    CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_FLEET, 1000));
+    CHECK_OK(members_raise_level(m, &key[0], 1000));
     return m;
 }
 
@@ -154,16 +153,13 @@ TEST(checkpoint, retains_how_and_when_each_membership_ended)
     members_free(newcomer);
 }
 
-TEST(checkpoint, needs_a_majority_of_the_voters_and_feature_level_3)
+TEST(checkpoint, needs_a_majority_of_the_voters)
 {
     struct members *m = new_list();
 
     for (int i = 0; i <= 4; i++)
         add(m, 0, i);
     expel(m, 0, 4);
-    CHECK_OK(checkpoint_propose(m, &key[0], 1, 3000));
-    CHECK_EQ_U64(checkpoint_count_pending(m), 0);
-    CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_FLEET, 1000));
     CHECK_OK(checkpoint_propose(m, &key[0], 1, 3000));
     endorse(m, "03");
     CHECK_OK(checkpoint_propose(m, &key[1], 1, 3000));
@@ -368,39 +364,6 @@ TEST(checkpoint, a_removed_node_learns_of_its_removal_from_a_notice)
     members_free(own);
 }
 
-TEST(checkpoint, a_full_list_of_an_older_version_recovers)
-{
-    struct members *m = new_list();
-    struct node_id id = key[0].id;
-
-    add(m, 0, 0);
-    add(m, 0, 1);
-    /* These records need no valid ids or signatures, which would take seconds to compute. */
-    for (uint32_t i = 0; members_records(m) < MEMBERS_FULL_RECORDS_OLD; i++) {
-        struct buf b;
-        struct field_writer w;
-
-        memcpy(id.b, &(uint32_t){i / 2}, sizeof i);
-        w = member_record_begin(&b, i % 2 ? MEMBER_REMOVE : MEMBER_ADD, &id,
-                                &key[0].id, 1, 1000);
-        field_put_bytes(&w, (const uint8_t[3 + KEY_SIG_LEN]){1},
-                        3 - i % 2 + KEY_SIG_LEN);
-        CHECK_OK(field_end(&w));
-        CHECK_OK(
-            members_restore(m, (struct slice){b.ptr, b.len}, MEMBERS_VERIFIED));
-        buf_clear(&b);
-    }
-    members_evaluate(m);
-    CHECK_ERR(members_add(m, &key[0], &key[2].id, NULL, "", 1000), ERR_LIMIT);
-    expel(m, 0, 1); /* an offline member, which would hold the level back */
-    CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_FLEET, 1000));
-    compact(m, "0");
-    CHECK(members_records(m) < 20);
-    add(m, 0, 2);
-    check_members(m, "02");
-    members_free(m);
-}
-
 /* Each member admits its successor, which then removes it. */
 TEST(checkpoint, a_chain_of_admissions_may_be_longer_than_a_greeting)
 {
@@ -442,8 +405,7 @@ struct link_end {
     size_t bytes; /* sent */
 };
 
-static void deliver(struct link_end *from, struct link_end *to,
-                    bool has_summaries)
+static void deliver(struct link_end *from, struct link_end *to)
 {
     struct node_frame f;
     size_t used;
@@ -452,16 +414,14 @@ static void deliver(struct link_end *from, struct link_end *to,
     for (size_t at = 0; at < from->out.len; at += used) {
         CHECK_OK(
             node_frame_read(from->out.ptr + at, from->out.len - at, &f, &used));
-        CHECK_OK(member_sync_receive(&to->sync, to->members, &f, has_summaries,
-                                     0, 0));
+        CHECK_OK(member_sync_receive(&to->sync, to->members, &f, 0, 0));
     }
     from->bytes += from->out.len;
     from->out.len = 0;
 }
 
 /* Returns the bytes that both nodes have sent when the link falls silent. */
-static size_t connect_lists(struct members *a, struct members *b,
-                            bool has_summaries)
+static size_t connect_lists(struct members *a, struct members *b)
 {
     struct link_end ends[2] = {{.members = a}, {.members = b}};
 
@@ -471,8 +431,8 @@ static size_t connect_lists(struct members *a, struct members *b,
                                    1 + i, 0, &ends[i].out));
     }
     while (ends[0].out.len + ends[1].out.len > 0) {
-        deliver(&ends[0], &ends[1], has_summaries);
-        deliver(&ends[1], &ends[0], has_summaries);
+        deliver(&ends[0], &ends[1]);
+        deliver(&ends[1], &ends[0]);
         for (size_t i = 0; i < 2; i++)
             CHECK_OK(member_sync_next(&ends[i].sync, ends[i].members, 0, 0,
                                       &ends[i].out));
@@ -488,14 +448,12 @@ TEST(member_sync, sends_a_long_list_in_parts_and_then_only_the_differences)
     struct members *a = create_cluster(3), *b = join(a);
 
     add_history(a, &cluster, &key[0], 0, 600);
-    CHECK(connect_lists(a, b, true) > 2 * NODE_FRAME_MAX);
-    CHECK(connect_lists(a, b, true) < 1500);
+    CHECK(connect_lists(a, b) > 2 * NODE_FRAME_MAX);
+    CHECK(connect_lists(a, b) < 1500);
     expel(a, 0, 2);
     add(b, 1, 4);
-    CHECK(connect_lists(a, b, true) < 12000);
-    expel(a, 0, 3);
-    CHECK(connect_lists(a, b, false) > 2 * NODE_FRAME_MAX);
-    check_members(b, "014");
+    CHECK(connect_lists(a, b) < 12000);
+    check_members(b, "0134");
     members_free(a);
     members_free(b);
 }

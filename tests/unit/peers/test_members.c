@@ -292,8 +292,6 @@ TEST(members, a_renewal_replaces_the_invitation_and_undoes_no_revocation)
     struct members *a = create_cluster(2), *b;
 
     CHECK_OK(members_invite(a, &key[1], &key[6].id, 5000, true, 1000));
-    CHECK(members_renew(a, &key[1], &key[6].id, 9000) == ERR_UNSUPPORTED);
-    CHECK_OK(members_raise_level(a, &key[0], FEATURE_LEVEL_DIGESTS, 1000));
     code.id = key[7].id;
     CHECK_OK(members_announce(a, &key[1], &code));
     b = copy(a);
@@ -364,10 +362,7 @@ static struct members *create_fleet(void)
 {
     struct members *m = create_cluster(1);
 
-    CHECK_ERR(
-        members_invite_ephemeral(m, &key[0], &key[7].id, 9000, true, 1000),
-        ERR_UNSUPPORTED);
-    CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_FLEET, 1000));
+    CHECK_OK(members_raise_level(m, &key[0], 1000));
     CHECK_OK(
         members_invite_ephemeral(m, &key[0], &key[7].id, 9000, true, 1000));
     for (int i = 2; i <= 3; i++)
@@ -459,8 +454,7 @@ static struct members *create_with_consumer(void)
 {
     struct members *m = create_cluster(1);
 
-    CHECK_ERR(members_demote(m, &key[0], &key[1].id, 1000), ERR_UNSUPPORTED);
-    CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_CONSUMERS, 1000));
+    CHECK_OK(members_raise_level(m, &key[0], 1000));
     CHECK_OK(members_invite_consumer(m, &key[1], &key[7].id, 9000, true, false,
                                      false, 1000));
     CHECK_OK(members_add(m, &key[0], &key[2].id, &key[7].id, "", 1000));
@@ -751,17 +745,16 @@ TEST(members, the_feature_level_spreads_and_outlasts_its_signer)
 {
     struct members *a = create_cluster(2), *b = copy(a);
 
-    CHECK_ERR(members_raise_level(a, &key[3], FEATURE_LEVEL_MAX, 1000),
-              ERR_ACCESS);
-    CHECK_OK(members_raise_level(a, &key[1], FEATURE_LEVEL_MAX, 1000));
-    CHECK_EQ_U64(members_level(b), FEATURE_LEVEL_BASE);
+    CHECK_ERR(members_raise_level(a, &key[3], 1000), ERR_ACCESS);
+    CHECK_OK(members_raise_level(a, &key[1], 1000));
+    CHECK_EQ_U64(members_level(b), 1);
     CHECK(!hash_equal(members_fingerprint(a), members_fingerprint(b)));
     CHECK_OK(members_remove(b, &key[0], &key[1].id, 2000));
     exchange(a, b, "02");
     members_forget_codes(b, UINT64_MAX);
     members_free(a);
     a = copy(b);
-    CHECK_EQ_U64(members_level(a), FEATURE_LEVEL_MAX);
+    CHECK_EQ_U64(members_level(a), FEATURE_LEVEL);
     members_free(a);
     members_free(b);
 }

@@ -28,7 +28,7 @@ TEST(newest, a_later_download_does_not_outdate_the_owner)
                               offer(2, 1, 1, NAME_OWN, 100)};
 
     CHECK_EQ_U64(choose(at, 3), 2);
-    CHECK(!newest_is_rival(at, 3, 0, &at[1]));
+    CHECK(!newest_is_rival(&at[0], &at[1]));
     CHECK_EQ_U64(choose(at, 0), 0);
 }
 
@@ -42,7 +42,7 @@ TEST(newest, a_seen_version_counts_only_while_its_owner_is_offline)
     CHECK_EQ_U64(choose(at, 2), 2);
     at[1].is_owner_offline = true;
     CHECK_EQ_U64(choose(at, 3), 2);
-    CHECK(newest_is_rival(at, 3, 2, &at[1]));
+    CHECK(newest_is_rival(&at[2], &at[1]));
 }
 
 TEST(newest, a_tie_does_not_depend_on_the_order_of_responses)
@@ -54,17 +54,6 @@ TEST(newest, a_tie_does_not_depend_on_the_order_of_responses)
     CHECK_EQ_U64(choose(at, 2), choose(at + 1, 2));
 }
 
-TEST(newest, nodes_without_versions_are_ordered_by_their_lists)
-{
-    struct name_offer at[] = {
-        offer(1, 0, 1, NAME_COPY, 900), offer(2, 0, 1, NAME_UNKNOWN, 0),
-        offer(3, 0, 2, NAME_UNKNOWN, 0), offer(3, 1, 1, NAME_UNKNOWN, 0)};
-    const struct name_offer *newest;
-
-    CHECK_EQ_U64(choose(at, 4), 2);
-    CHECK(newest_choose(at, 3, &newest) == ERR_CONFLICT);
-}
-
 TEST(newest, only_a_proven_clock_difference_is_corrected)
 {
     CHECK_EQ_U64(newest_convert_time(400, 1020, 1000, 1050), 400);
@@ -73,7 +62,7 @@ TEST(newest, only_a_proven_clock_difference_is_corrected)
     CHECK_EQ_U64(newest_convert_time(1, INT64_MAX, 1000, 1050), 0);
 }
 
-TEST(newest, aliases_follow_the_matches_that_older_nodes_read)
+TEST(newest, aliases_follow_the_other_matches)
 {
     struct node_match in[] = {
         {.version = {NAME_OWN, 7}},

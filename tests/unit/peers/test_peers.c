@@ -34,7 +34,7 @@ TEST(peers, two_nodes_connect_and_know_each_other)
     CHECK(p->is_pinned && p->was_dialled);
     CHECK_EQ_U64(p->kind, PEER_FIRN);
     CHECK_STR(p->name, "node 2");
-    CHECK_STR(p->agent, "firn/0.1.0");
+    CHECK_STR(p->agent, "firn/" FIRN_VERSION);
     CHECK(addr_equal(&p->remote, &b.at));
     p = peers_get(b.peers, &a.key.id);
     CHECK(!p->is_pinned && !p->was_dialled);

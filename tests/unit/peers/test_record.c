@@ -278,7 +278,6 @@ TEST(record, room_and_site_are_read_if_they_are_told)
         CHECK_STR(got.site, "");
     }
     /* The used space follows the feature level, and is optional too. */
-    l.level = l.level_limit = 3;
     l.used = 7000;
     for (int has_used = 0; has_used <= 1; has_used++) {
         l.has_used = has_used;

@@ -9,7 +9,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "raft/process.h"
 #include "raft/raft_message.h"
@@ -67,12 +66,10 @@ static enum frame_type receive_frame(void)
     return type;
 }
 
-static void open_process(uint32_t level, bool is_first)
+static void open_process(bool is_first)
 {
-    struct process_config open = {.id = 1,
-                                  .election_ms = 5 * heartbeat_ms,
-                                  .heartbeat_ms = heartbeat_ms,
-                                  .level = level};
+    struct process_config open = {
+        .id = 1, .election_ms = 5 * heartbeat_ms, .heartbeat_ms = heartbeat_ms};
     int pair[2];
 
     CHECK_OK(node_id_parse(
@@ -92,9 +89,9 @@ static void open_process(uint32_t level, bool is_first)
     send_frame(FRAME_OPEN, &open, sizeof open, &(struct buf){0});
 }
 
-static void start_process(uint32_t level)
+static void start_process(void)
 {
-    open_process(level, false);
+    open_process(false);
 }
 
 static int end_process(void)
@@ -139,7 +136,7 @@ static void make_command(uint8_t kind, struct buf *out)
 }
 
 /* The committed log: the list of servers, an unknown command, a write. */
-static void send_unknown_command(void)
+static void send_unknown_command(uint8_t kind)
 {
     struct raft_entry entries[3] = {{.term = 1, .type = RAFT_CHANGE}};
     struct raft_configuration servers;
@@ -148,7 +145,7 @@ static void send_unknown_command(void)
     make_servers(&servers);
     CHECK(raft_configuration_encode(&servers, &entries[0].buf) == 0);
     for (size_t i = 0; i < 2; i++) {
-        make_command(i == 0 ? UNKNOWN_KIND : KV_PUT, &commands[i]);
+        make_command(i == 0 ? kind : KV_PUT, &commands[i]);
         entries[i + 1] =
             (struct raft_entry){.term = 1,
                                 .type = RAFT_COMMAND,
@@ -167,21 +164,18 @@ static void send_unknown_command(void)
 
 TEST(process, an_unknown_command_stops_the_process)
 {
-    uint32_t level = FEATURE_LEVEL_SNAPSHOT_HASH;
-
-    start_process(FEATURE_LEVEL_BASE);
-    send_frame(FRAME_LEVEL, &level, sizeof level, &(struct buf){0});
-    send_unknown_command();
+    start_process();
+    send_unknown_command(UNKNOWN_KIND);
     CHECK_EQ_U64(receive_frame(), FRAME_FAILURE);
     CHECK(strstr(frame, "entry 2 ") != NULL &&
           strstr(frame, "upgrade") != NULL);
     CHECK_EQ_U64(end_process(), PROCESS_INCAPABLE);
 }
 
-TEST(process, an_unknown_command_is_skipped_at_the_base_level)
+TEST(process, an_unreadable_command_in_a_log_without_validation_is_skipped)
 {
-    start_process(FEATURE_LEVEL_BASE);
-    send_unknown_command();
+    start_process();
+    send_unknown_command(UNKNOWN_KIND & 0x7f); /* without has_reserve */
     CHECK_EQ_U64(receive_frame(), FRAME_CHANGE);
     (void)end_process();
 }
@@ -192,7 +186,7 @@ TEST(process, an_unknown_command_is_not_appended)
     struct buf command;
     uint64_t number = 1;
 
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     make_command(UNKNOWN_KIND, &command);
     send_frame(FRAME_WRITE, &number, sizeof number, &command);
     buf_clear(&command);
@@ -247,19 +241,11 @@ static uint64_t restored_revision(void)
 
 TEST(process, only_a_snapshot_with_a_valid_hash_is_stored)
 {
-    start_process(FEATURE_LEVEL_SNAPSHOT_HASH);
+    start_process();
     send_snapshot(30, DAMAGED);
     send_snapshot(20, WITHOUT_HASH);
     send_snapshot(10, SOUND);
     CHECK_EQ_U64(restored_revision(), 10);
-}
-
-TEST(process, a_snapshot_without_a_hash_is_stored_at_the_base_level)
-{
-    start_process(FEATURE_LEVEL_BASE);
-    send_snapshot(30, DAMAGED);
-    send_snapshot(20, WITHOUT_HASH);
-    CHECK_EQ_U64(restored_revision(), 20);
 }
 
 /* Send a committed log of `len` entries: a barrier, and then lists of `servers_len` servers. */
@@ -306,7 +292,7 @@ static struct process_state receive_servers(void)
 
 TEST(process, a_server_list_in_the_middle_of_a_message_is_committed)
 {
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     send_lists(3, 2);
     CHECK_EQ_U64(receive_servers().changes, 3);
     (void)end_process();
@@ -319,7 +305,7 @@ TEST(process, many_standbys_are_added_in_one_entry)
     uint64_t number = 1;
     struct buf batch;
 
-    open_process(FEATURE_LEVEL_MAX, true);
+    open_process(true);
     do
         before = receive_servers();
     while (!before.is_leader);
@@ -367,7 +353,7 @@ TEST(process, long_server_lists_cause_an_early_snapshot)
     char events[4096];
 
     CHECK(inotify_add_watch(changes, test_dir(), IN_CREATE | IN_MOVED_TO) >= 0);
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     send_lists(80, 300);
     CHECK_EQ_U64(receive_servers().servers_len, 300);
     while (!has_snapshot())
@@ -381,7 +367,7 @@ TEST(process, entries_that_a_snapshot_has_replaced_are_not_appended_again)
 {
     struct process_state state;
 
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     send_snapshot(3, SOUND);
     CHECK_EQ_U64(receive_frame(), FRAME_CHANGE);
     send_lists(2, 2);
@@ -400,7 +386,7 @@ static void check_failure_to_store(const char *file, const char *message)
 {
     char path[PATH_MAX];
 
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     CHECK_EQ_U64(receive_any_frame(), FRAME_STATE);
     snprintf(path, sizeof path, "%s/%s", test_dir(), file);
     CHECK(mkdir(path, 0700) == 0);
@@ -445,7 +431,7 @@ TEST(process, a_recovery_includes_uncommitted_commands_unless_replaced)
 {
     char path[PATH_MAX];
 
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     send_lists(2, 2);
     send_uncommitted(1, 4);
     send_uncommitted(2, 2);
@@ -461,7 +447,7 @@ TEST(process, a_recovery_includes_uncommitted_commands_unless_replaced)
 
 TEST(process, a_leader_cannot_replace_applied_commands)
 {
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     send_lists(2, 2);
     send_uncommitted(1, 1);
     send_message(
@@ -478,7 +464,7 @@ TEST(process, a_leader_cannot_replace_applied_commands)
 
 TEST(process, a_node_rejoins_if_the_lost_entries_changed_no_key)
 {
-    start_process(FEATURE_LEVEL_MAX);
+    start_process();
     send_lists(3, 2);
     send_uncommitted(2, 2);
     CHECK_EQ_U64(receive_frame(), FRAME_FAILURE);
@@ -508,7 +494,7 @@ TEST(process, voters_change_only_after_an_entry_of_the_leaders_term)
                                             {.id = 2, .role = CONSENSUS_VOTER}};
     enum err e;
 
-    open_process(FEATURE_LEVEL_MAX, true);
+    open_process(true);
     while (!receive_servers().is_leader)
         continue;
     e = call_process(FRAME_MEMBER, &promotion, sizeof promotion);
@@ -577,7 +563,7 @@ TEST(process, a_commit_is_announced_at_once_except_to_light_consumers)
     struct buf b;
 
     heartbeat_ms = 3600000;
-    open_process(FEATURE_LEVEL_MAX, true);
+    open_process(true);
     heartbeat_ms = 100;
     while (!receive_servers().is_leader)
         continue;

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "../peers/member_history.inc.h"
-#include "base/feature_level.h"
 #include "base/io.h"
 #include "flushes.h"
 #include "peers/membership/member_checkpoint.h"
@@ -18,8 +17,7 @@
 static struct key founder;
 static char path[PATH_MAX];
 
-static struct join_cluster create_cluster(uint32_t level,
-                                          uint32_t former_members)
+static struct join_cluster create_cluster(uint32_t former_members)
 {
     struct join_cluster c = {.name = "lab", .secret = "secret"};
     struct hash id;
@@ -29,8 +27,7 @@ static struct join_cluster create_cluster(uint32_t level,
     join_cluster_id(c.secret, &id);
     CHECK_OK(members_new(&id, &founder.id, &c.members));
     CHECK_OK(members_add(c.members, &founder, &founder.id, NULL, "", 1000));
-    if (level > FEATURE_LEVEL_BASE)
-        CHECK_OK(members_raise_level(c.members, &founder, level, 1000));
+    CHECK_OK(members_raise_level(c.members, &founder, 1000));
     add_history(c.members, &id, &founder, 0, former_members);
     return c;
 }
@@ -64,7 +61,7 @@ static struct stat stat_file(void)
 TEST(cluster_file,
      a_large_file_is_appended_to_and_survives_an_interrupted_append)
 {
-    struct join_cluster c = create_cluster(FEATURE_LEVEL_FLEET, 200);
+    struct join_cluster c = create_cluster(200);
     struct hash before = *members_fingerprint(c.members);
     struct node_id id = numbered_key(5000).id;
     struct cluster_file file = {0};
@@ -89,7 +86,7 @@ TEST(cluster_file,
 
 TEST(cluster_file, appended_records_survive_a_power_cut_and_a_failed_flush)
 {
-    struct join_cluster c = create_cluster(FEATURE_LEVEL_FLEET, 200);
+    struct join_cluster c = create_cluster(200);
     struct cluster_file file = {0};
 
     flushes_watch(path);
@@ -107,28 +104,25 @@ TEST(cluster_file, appended_records_survive_a_power_cut_and_a_failed_flush)
     members_free(c.members);
 }
 
-TEST(cluster_file, damage_is_detected_at_each_level)
+TEST(cluster_file, damage_is_detected)
 {
-    for (uint32_t level = FEATURE_LEVEL_BASE; level <= FEATURE_LEVEL_MAX;
-         level++) {
-        struct join_cluster c = create_cluster(level, 2), read;
-        size_t len;
-        uint8_t *text;
+    struct join_cluster c = create_cluster(2), read;
+    size_t len;
+    uint8_t *text;
 
-        CHECK_OK(cluster_file_save(&(struct cluster_file){0}, test_dir(), &c));
-        text = test_read_file(path, &len);
-        /* The secret begins in the third line. */
-        for (size_t at = sizeof "firn-cluster 1\nname lab\nsecret "; at < len;
-             at += 41) {
-            text[at] ^= 1;
-            CHECK_OK(io_save_bytes(path, IO_EXPORT, text, len));
-            CHECK(load(&read) != ERR_OK);
-            members_free(read.members);
-            text[at] ^= 1;
-        }
-        free(text);
-        members_free(c.members);
+    CHECK_OK(cluster_file_save(&(struct cluster_file){0}, test_dir(), &c));
+    text = test_read_file(path, &len);
+    /* The secret begins in the third line. */
+    for (size_t at = sizeof "firn-cluster 1\nname lab\nsecret "; at < len;
+         at += 41) {
+        text[at] ^= 1;
+        CHECK_OK(io_save_bytes(path, IO_EXPORT, text, len));
+        CHECK(load(&read) != ERR_OK);
+        members_free(read.members);
+        text[at] ^= 1;
     }
+    free(text);
+    members_free(c.members);
 }
 
 static void report_load(const char *what, uint32_t count)
@@ -150,7 +144,7 @@ static void report_load(const char *what, uint32_t count)
 TEST(cluster_file, a_checkpoint_shrinks_the_file_and_stays_in_effect)
 {
     uint32_t count = getenv("FIRN_SIM_LONG") != NULL ? 20000 : 1500;
-    struct join_cluster c = create_cluster(FEATURE_LEVEL_FLEET, count);
+    struct join_cluster c = create_cluster(count);
     struct cluster_file file = {0};
     off_t size;
 

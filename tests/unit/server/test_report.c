@@ -7,21 +7,11 @@
 TEST(report, a_small_cluster_uses_the_setting)
 {
     for (uint64_t members = 0; members <= 15; members++)
-        CHECK_EQ_U64(node_report_interval_ms(MINUTE_MS, members, false),
-                     MINUTE_MS);
+        CHECK_EQ_U64(node_report_interval_ms(MINUTE_MS, members), MINUTE_MS);
 }
 
 TEST(report, a_cluster_of_any_size_writes_15_reports_a_minute)
 {
-    CHECK_EQ_U64(node_report_interval_ms(MINUTE_MS, 30, false), 2 * MINUTE_MS);
-    CHECK_EQ_U64(node_report_interval_ms(MINUTE_MS, 300, false),
-                 20 * MINUTE_MS);
-}
-
-TEST(report, a_released_member_never_sees_a_running_node_as_silent)
-{
-    CHECK(node_report_interval_ms(MINUTE_MS, 300, true) < 3 * MINUTE_MS);
-    /* The setting still applies if it is longer. */
-    CHECK_EQ_U64(node_report_interval_ms(10 * MINUTE_MS, 300, true),
-                 10 * MINUTE_MS);
+    CHECK_EQ_U64(node_report_interval_ms(MINUTE_MS, 30), 2 * MINUTE_MS);
+    CHECK_EQ_U64(node_report_interval_ms(MINUTE_MS, 300), 20 * MINUTE_MS);
 }
