@@ -150,6 +150,16 @@ bool __wrap_split_admits(struct consensus *c, const struct member_status *from,
     return true;
 }
 
+/* Likewise, the real function drops a leader's messages until the keys have been compared. */
+MOCK(comparison_admits);
+bool __wrap_comparison_admits(struct consensus *c, const struct node_id *from,
+                              struct slice message)
+{
+    REQUIRE(__real_comparison_admits(c, from, message) ||
+            raft_message_is_from_leader(message));
+    return true;
+}
+
 static const struct node_id *next_member(size_t *it, void *arg)
 {
     if (++*it > ((flags & IS_NON_MEMBER) != 0 ? FUZZ_SELF : FUZZ_PEER))
