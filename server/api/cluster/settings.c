@@ -445,11 +445,9 @@ static bool read_change(struct json_in *in, const char *pointer,
         return false;
     }
     /* A setting that only a later version knows can still be removed. */
-    if (shared_check(name,
-                     out->is_removed && at < config_settings_len
-                         ? config_settings[at].initial
-                         : out->value,
-                     &em) != ERR_OK) {
+    if ((out->is_removed && at < config_settings_len
+             ? shared_check(name, config_settings[at].initial, &em)
+             : shared_normalize(name, out->value, &em)) != ERR_OK) {
         json_in_refuse_at(in, pointer, em.text);
         return false;
     }

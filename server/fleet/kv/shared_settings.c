@@ -44,24 +44,31 @@ enum err shared_check(const char *name, const char *value, struct errmsg *em)
     return e == ERR_OK && strlen(value) >= SHARED_VALUE_SIZE ? ERR_INVALID : e;
 }
 
-/* Like shared_check(), but also rewrite a value with white space, which separates the fields of the
- * file: "5 min" becomes "5m". */
-static enum err compact_value(const char *name,
-                              char value[static SHARED_VALUE_SIZE])
+/* The canonical form of a quantity can be hard to read: 2TB is 1953125000KiB. */
+static bool keeps_spelling(const struct setting *s, const char *value)
 {
-    enum err e = shared_check(name, value, NULL);
+    return (s->type == SETTING_SIZE || s->type == SETTING_DURATION) &&
+           strpbrk(value, " \t\r\n") == NULL;
+}
+
+enum err shared_normalize(const char *name,
+                          char value[static SHARED_VALUE_SIZE],
+                          struct errmsg *em)
+{
+    size_t at = config_find(name);
+    enum err e = shared_check(name, value, em);
     struct config c;
     struct buf text;
 
-    if (e != ERR_OK || strpbrk(value, " \t\r\n") == NULL)
+    if (e != ERR_OK || keeps_spelling(&config_settings[at], value))
         return e;
     e = config_init(&c);
     if (e != ERR_OK)
         return e;
     buf_init(&text, SHARED_VALUE_SIZE);
-    e = config_set(&c, name, value, CONFIG_CLUSTER, NULL, NULL);
+    e = config_set(&c, name, value, CONFIG_CLUSTER, NULL, em);
     if (e == ERR_OK)
-        e = config_format(&c, config_find(name), &text);
+        e = config_format(&c, at, &text);
     if (e == ERR_OK)
         e = buf_add_u8(&text, '\0');
     if (e == ERR_OK)
@@ -136,7 +143,7 @@ void shared_take(struct shared_settings *s, const struct config_texts *labels,
         return;
     snprintf(text, sizeof text, "%.*s", (int)value.len,
              value.len > 0 ? (const char *)value.ptr : "");
-    if (compact_value(name, text) != ERR_OK)
+    if (shared_normalize(name, text, NULL) != ERR_OK)
         return;
     to = &s->at[config_find(name)];
     if (to->rank >= rank)

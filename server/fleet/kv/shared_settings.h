@@ -51,6 +51,12 @@ bool setting_is_live(const struct setting *s);
 ERR_RESULT enum err shared_check(const char *name, const char *value,
                                  struct errmsg *em);
 
+/* Like shared_check(), but also rewrite `value` in canonical form, unless it is a size or duration
+ * without spaces: "Off" becomes "false". The result contains no space. */
+ERR_RESULT enum err shared_normalize(const char *name,
+                                     char value[static SHARED_VALUE_SIZE],
+                                     struct errmsg *em);
+
 /* Build the key of a setting. A NULL `label` means all nodes. */
 #define SHARED_KEY_SIZE 400
 void shared_key(const char *name, const char *label,
