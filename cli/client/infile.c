@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <iconv.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -9,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file_change.h"
+#include "base/minmax.h"
 #include "cli/client/get_list.h"
 
 static enum err fail_input(struct errmsg *em)
@@ -155,6 +157,81 @@ enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
     *len_out = (size_t)n;
     count_bytes(f, (uint64_t)n);
     return ERR_OK;
+}
+
+static enum err read_at_least(struct infile *f, size_t min, struct buf *out,
+                              bool *is_complete)
+{
+    uint8_t piece[16 * 1024];
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && !*is_complete && out->len < min) {
+        size_t len = 0;
+
+        e = infile_read(f, piece, sizeof piece, &len);
+        *is_complete = len == 0;
+        if (e == ERR_OK)
+            e = buf_add(out, piece, len);
+    }
+    return e;
+}
+
+/* `text` begins with a byte order mark, which iconv() interprets and removes. */
+static enum err convert_utf16(struct buf *text)
+{
+    iconv_t conv = iconv_open("UTF-8", "UTF-16");
+    size_t left = text->len, space = text->len / 2 * 3;
+    char *from = (char *)text->ptr, *to;
+    struct buf utf8;
+    enum err e;
+
+    if (conv == (iconv_t)-1)
+        return ERR_PARSE;
+    buf_init(&utf8, space);
+    e = buf_reserve(&utf8, space);
+    to = (char *)utf8.ptr;
+    if (e == ERR_OK && iconv(conv, &from, &left, &to, &space) == (size_t)-1)
+        e = ERR_PARSE;
+    iconv_close(conv);
+    utf8.len = utf8.max - space;
+    buf_clear(text);
+    *text = utf8;
+    return e;
+}
+
+static bool begins_with(const struct buf *text, const char *mark)
+{
+    return slice_has_prefix((struct slice){text->ptr, text->len},
+                            slice_of_string(mark));
+}
+
+enum err infile_read_text(struct infile *f, size_t min, struct buf *out,
+                          bool *is_complete)
+{
+    static const char utf8_mark[] = "\xef\xbb\xbf";
+    /* A wide encoding of ASCII has a NUL within so many bytes. */
+    enum { HEAD = 4 };
+    enum err e;
+
+    *is_complete = false;
+    e = read_at_least(f, max_u64(min, HEAD), out, is_complete);
+    if (e == ERR_OK && begins_with(out, utf8_mark)) {
+        buf_drop_front(out, strlen(utf8_mark));
+        return read_at_least(f, min, out, is_complete);
+    }
+    if (e == ERR_OK &&
+        (begins_with(out, "\xff\xfe") || begins_with(out, "\xfe\xff"))) {
+        e = read_at_least(f, SIZE_MAX, out, is_complete);
+        if (e == ERR_OK)
+            e = convert_utf16(out);
+    }
+    if (e == ERR_OK && out->len > 0 &&
+        memchr(out->ptr, '\0', min_u64(out->len, HEAD)) != NULL)
+        e = ERR_PARSE;
+    if (e == ERR_PARSE)
+        err_set(f->em, "The input is not UTF-8 text, and cannot be converted. "
+                       "Save it as UTF-8.");
+    return e;
 }
 
 enum err infile_read_at(void *arg, uint64_t at, void *out, size_t len)

@@ -55,6 +55,14 @@ bool infile_forget_changes(struct infile *f);
 /* ERR_CONFLICT if `refuses_changes` is set, and the file has changed. */
 ERR_RESULT enum err infile_check(struct infile *f, struct errmsg *em);
 
+/* Read the start of a text into the empty buffer `out`, as UTF-8 without a byte order mark. The
+ * result has at least `min` bytes, unless `*is_complete` is set; infile_read() returns the rest.
+ * UTF-16 needs its mark, and is always read completely. `f->em` receives the message.
+ *   ERR_PARSE  the text has another wide encoding, or is invalid UTF-16
+ * Other errors are those of infile_read() and buf_add(). */
+ERR_RESULT enum err infile_read_text(struct infile *f, size_t min,
+                                     struct buf *out, bool *is_complete);
+
 /* Warn that the file `name`, and `more` others, have changed. Thread: main. */
 void infile_warn_changed(const char *name, size_t more);
 

@@ -12,9 +12,7 @@
 #include "base/escape.h"
 #include "base/text.h"
 #include "cli/client/infile.h"
-#include "cli/client/legacy.h"
 #include "cli/client/outfile.h"
-#include "cli/client/text_in.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/documents.h"
 #include "cli/util/table.h"
@@ -683,14 +681,14 @@ static enum err on_entry(const json_t *v, void *arg)
 }
 
 static enum err walk_entries(struct dump *d, const struct buf *prefix,
-                             bool has_values, struct errmsg *em)
+                             struct errmsg *em)
 {
     path_auto_t p = {0};
 
     doc_path(&p, d->value.doc, "/entries");
     doc_query_prefix(&p, (struct slice){prefix->ptr, prefix->len});
     path_query(&p, "author", d->value.author);
-    path_query(&p, "values", has_values ? "true" : NULL);
+    path_query(&p, "values", "true");
     return pages_walk(d->c, &p, on_entry, d, em);
 }
 
@@ -701,10 +699,7 @@ static enum err dump_all(struct dump *d, const struct opts *o,
     enum err e = doc_key_typed(o, opts_arg(o, 1), &prefix, em);
 
     if (e == ERR_OK)
-        e = walk_entries(d, &prefix, true, em);
-    /* An older node refuses the parameter `values`. */
-    if (d->entry == NULL && legacy_lacks_parameter(d->c, e, em))
-        e = walk_entries(d, &prefix, false, em);
+        e = walk_entries(d, &prefix, em);
     if (e == ERR_OK)
         e = interrupt_seen() ? ERR_CANCELLED : flush(d);
     buf_clear(&prefix);
@@ -761,11 +756,10 @@ struct import_job {
     bool is_prefix;  /* --prefix */
     bool has_warned; /* about an empty prefix */
     struct infile in;
-    struct text_in text_in;
-    struct json_lines forms; /* converts `raw` to lines */
+    struct json_lines forms; /* converts the input to lines */
     uint8_t raw[16 * 1024];
-    struct slice unread; /* of `raw` */
-    bool is_read;        /* no more input follows `raw` */
+    struct slice unread; /* of `raw`, or of the start of the input */
+    bool is_read;        /* no more input follows `unread` */
     struct doc_lines lines;
     struct entry_line line;
     struct errmsg *em;
@@ -799,7 +793,7 @@ static enum err read_input(void *arg, void *out, size_t cap, size_t *len_out)
         if (*len_out > 0 || l->is_read)
             break;
         l->unread.ptr = l->raw;
-        e = text_in_read(&l->text_in, l->raw, sizeof l->raw, &l->unread.len);
+        e = infile_read(&l->in, l->raw, sizeof l->raw, &l->unread.len);
         l->is_read = l->unread.len == 0;
     }
     return e;
@@ -1026,8 +1020,13 @@ static enum err send_long(struct import_job *l, struct errmsg *em)
 
 static enum err load_all(struct import_job *l, struct errmsg *em)
 {
-    enum err e = ERR_OK;
+    struct buf start;
+    enum err e;
 
+    buf_init(&start, SIZE_MAX / 2);
+    l->in.em = em;
+    e = infile_read_text(&l->in, 0, &start, &l->is_read);
+    l->unread = (struct slice){start.ptr, start.len};
     while (e == ERR_OK && !l->is_over) {
         l->before = l->lines.number;
         l->em = l->in.em = em;
@@ -1038,11 +1037,11 @@ static enum err load_all(struct import_job *l, struct errmsg *em)
         if (e == ERR_OK && l->line.is_long)
             e = send_long(l, em);
     }
-    if (e == ERR_OK && (l->forms.is_utf16 || json_lines_is_open(&l->forms))) {
+    buf_clear(&start);
+    if (e == ERR_OK && json_lines_is_open(&l->forms)) {
         struct errmsg why = {0};
 
-        err_set(&why, "%s",
-                l->forms.is_utf16 ? "the input is not text" : ENTRY_LIST_OPEN);
+        err_set(&why, "%s", ENTRY_LIST_OPEN);
         report_line(l, l->lines.number + 1, ERR_PARSE, &why);
     }
     return e;
@@ -1071,7 +1070,6 @@ static enum err import(struct import_job *l, const char *from,
 
     if (e != ERR_OK)
         err_wrap(em, "%s", from);
-    text_in_init(&l->text_in, infile_read, &l->in);
     doc_lines_init(&l->lines, read_input, l);
     doc_line_init(&l->line);
     buf_init(&l->text, 1024 * 1024);
@@ -1082,7 +1080,6 @@ static enum err import(struct import_job *l, const char *from,
     progress_end(&l->in.bar);
     if (e == ERR_OK)
         e = report_totals(l);
-    text_in_clear(&l->text_in);
     infile_close(&l->in);
     doc_line_clear(&l->line);
     buf_clear(&l->text);

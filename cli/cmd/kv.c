@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "base/units.h"
 #include "cli/client/infile.h"
-#include "cli/client/text_in.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/output.h"
@@ -254,10 +253,6 @@ static enum err transact(struct cli *c, const char *method, const char *path,
     uint64_t deleted = api_u64(doc, "deleted", 0);
     size_t written = json_array_size(json_object_get(doc, "writes"));
 
-    if (strcmp(c->problem, "route_not_found") == 0 ||
-        strcmp(c->problem, "method_not_allowed") == 0)
-        problem_reword(em, "The node runs a version without transactions and "
-                           "deletion by prefix. Upgrade it.");
     if (e == ERR_OK && c->json)
         e = cli_print_json(doc);
     else if (e == ERR_OK && body == NULL)
@@ -300,24 +295,16 @@ static enum err cmd_kv_rm(struct cli *c, const struct opts *o,
 }
 
 #define TXN_FILE_MAX (2u << 20)
-#define TXN_PIECE 16384
 
 static enum err read_txn(struct infile *f, json_t **out, struct errmsg *em)
 {
-    struct text_in text;
     struct buf bytes;
     json_error_t error;
-    size_t len = 0;
+    bool is_complete;
     enum err e;
 
-    text_in_init(&text, infile_read, f);
-    buf_init(&bytes, TXN_FILE_MAX + TXN_PIECE);
-    do {
-        e = buf_reserve(&bytes, TXN_PIECE);
-        if (e == ERR_OK)
-            e = text_in_read(&text, bytes.ptr + bytes.len, TXN_PIECE, &len);
-        bytes.len += e == ERR_OK ? len : 0;
-    } while (e == ERR_OK && len > 0);
+    buf_init(&bytes, TXN_FILE_MAX);
+    e = infile_read_text(f, SIZE_MAX, &bytes, &is_complete);
     if (e == ERR_TOO_LARGE)
         err_set(em, "a transaction can have at most 256 KiB of keys and "
                     "values");
@@ -329,7 +316,6 @@ static enum err read_txn(struct infile *f, json_t **out, struct errmsg *em)
         e = ERR_INVALID;
     }
     buf_clear(&bytes);
-    text_in_clear(&text);
     return e;
 }
 

@@ -30,10 +30,12 @@ static enum err take_entries(json_t *entries, struct config *c, enum err e,
     return e == ERR_OK || e == ERR_NOMEM ? e : ERR_PARSE;
 }
 
-/* Every public key begins with "RW". A fault in a file without keys concerns only firnd. */
+/* Every public key begins with "RW". A fault in a file without keys concerns only firnd. A NUL
+ * suggests UTF-16, in which the search would miss a key. */
 static bool may_name_key(const char *text, size_t len)
 {
-    return text_is_utf16(text, len) || memmem(text, len, "RW", 2) != NULL ||
+    return memchr(text, '\0', len) != NULL ||
+           memmem(text, len, "RW", 2) != NULL ||
            memmem(text, len, "publisher", strlen("publisher")) != NULL;
 }
 

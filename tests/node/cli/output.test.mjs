@@ -134,13 +134,18 @@ test('files, tickets and collections of a real node', async (t) => {
     for (const [name, bytes] of [
       ['mark', Buffer.from(`\ufeff${line}`)],
       ['wide', Buffer.from(`\ufeff${line}`, 'utf16le')],
-      ['wide without a mark', Buffer.from(line, 'utf16le')],
+      ['big-endian', Buffer.from(`\ufeff${line}`, 'utf16le').swap16()],
     ]) {
       writeFileSync(at('lines'), bytes);
       await node.cli(['docs', 'rm', 'notes', 'café'], { cwd: dir });
       const got = await node.cli(['docs', 'import', 'notes', 'lines'], { cwd: dir });
       assert.equal(got.code, code.ok, `${name}: ${got.err}`);
       assert.equal((await node.cli(['docs', 'get', 'notes', 'café'], { cwd: dir })).out, '5 €', name);
+    }
+    const utf32 = (text) => Buffer.from(Uint32Array.from(text, (char) => char.codePointAt(0)).buffer);
+    for (const input of [Buffer.from(line, 'utf16le'), Buffer.from(line, 'utf16le').swap16(), utf32(line), utf32(`\ufeff${line}`),
+      utf32(`\ufeff${line}`).swap32(), Buffer.from(`\ufeff${line}\ud83d${line}`, 'utf16le')]) {
+      for (const command of [['docs', 'import', 'notes'], ['kv', 'txn']]) await node.fails(command, code.failed, /Save it as UTF-8/, { input });
     }
     writeFileSync(at('lines'), Buffer.concat([
       Buffer.from('{"key":"good","value":"1"}\n{"key":"caf'), Buffer.from([0xe9]),
