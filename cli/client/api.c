@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/client/legacy.h"
 #include "cli/util/table.h"
 
 enum err api_parse(const struct http_reply *r, json_t **out, struct errmsg *em)
@@ -51,7 +50,6 @@ static void explain_membership(const struct cli *c, struct errmsg *em)
 static void note_problem(struct cli *c, const struct http_reply *r)
 {
     problem_read_code(r, c->problem);
-    c->lacks_parameter = problem_is_too_old(r);
     c->is_foreign_404 = r->is_foreign && r->status == 404;
 }
 
@@ -171,9 +169,7 @@ bool api_is_absent(const struct cli *c, enum err e, const char *const *absent,
                    struct errmsg *em)
 {
     for (; e != ERR_OK && *absent != NULL; absent++) {
-        if (strcmp(*absent, API_UNSUPPORTED) == 0
-                ? legacy_lacks_route(c) || c->lacks_parameter
-                : strcmp(*absent, c->problem) == 0) {
+        if (strcmp(*absent, c->problem) == 0) {
             err_set(em, "%s", "");
             return true;
         }

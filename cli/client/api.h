@@ -100,8 +100,6 @@ ERR_RESULT enum err thing_call(struct cli *c, const struct thing *t,
 
 /* The problem codes that mean "absent" for one request, as in API_ABSENT("kv_not_found"). */
 #define API_ABSENT(...) ((const char *const[]){__VA_ARGS__, NULL})
-/* In that list: an older node lacks the route, or a parameter of the request. */
-#define API_UNSUPPORTED "unsupported"
 
 /* A GET that informs a decision. `*out` is NULL if the node has responded with a problem in
  * `absent`. Any other failure is an error, as for api_call(). */
@@ -118,7 +116,7 @@ json_t *api_hint(const struct cli *c, const char *path);
 json_t *thing_hint(const struct cli *c, const struct thing *t);
 
 /* The data directory in a response of GET /node; borrowed. The result is relative to the node's
- * working directory if the node reports no absolute path, as versions up to 0.8.0 may do. */
+ * working directory if the node reports no absolute path. */
 const char *api_data_dir(const json_t *node);
 
 /* An error for each status but 2xx, with a message and advice from problems.c:

@@ -45,18 +45,6 @@ enum err blob_batch_get(struct cli *c, struct blob_batch *b,
     return e;
 }
 
-bool blob_batch_hint_supported(struct cli *c)
-{
-    char hash[HASH_TEXT_SIZE];
-    struct blob_batch b = {.hashes = {hash}, .len = 1, .omits_content = true};
-    enum err e;
-
-    hash_format(&(struct hash){0}, hash);
-    e = blob_batch_get(c, &b, NULL, NULL);
-    http_reply_clear(&b.reply);
-    return e == ERR_OK;
-}
-
 static enum err copy_hashes(const json_t *list, char *const *hashes, size_t len,
                             struct errmsg *em)
 {

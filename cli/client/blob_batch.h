@@ -15,10 +15,6 @@
 
 struct blob_origin;
 
-/* Returns whether the node accepts batches. Older nodes do not. Any other failure
- * also gives false, so that a request for a single blob reports it. */
-bool blob_batch_hint_supported(struct cli *c);
-
 struct blob_batch {
     /* The request. */
     const struct blob_origin *origin; /* see download.h; may be NULL */

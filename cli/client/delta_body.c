@@ -44,8 +44,7 @@ static bool takes_deltas(const struct http_reply *reply)
     char code[PROBLEM_CODE_SIZE];
 
     problem_read_code(reply, code);
-    return reply->status < 300 ||
-           (*code != '\0' && strcmp(code, "route_not_found") != 0);
+    return reply->status < 300 || *code != '\0';
 }
 
 static bool load_base_hint(struct cli *c, struct delta_body *d,

@@ -30,8 +30,7 @@ ERR_RESULT enum err delta_body_open(struct delta_body *d,
 void delta_body_close(struct delta_body *d, bool is_stored);
 
 /* Replace the base with the one that the node lists at `path`, unless the file has nothing in common
- * with it. This changes the position of the file. Returns false if the node takes no deltas, or has
- * not responded. */
+ * with it. This changes the position of the file. Returns false if the node has not responded. */
 bool delta_body_find_base(struct cli *c, struct delta_body *d,
                           const struct path *path);
 

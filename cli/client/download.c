@@ -55,7 +55,6 @@ struct download_attempt {
     off_t origin;
     int source;                  /* the node's file, or -1 */
     struct timespec source_time; /* of its latest change, when it was opened */
-    bool has_checksum;           /* nodes up to 0.5.0 send none */
     uint64_t checksum;           /* of the next range to copy */
 };
 
@@ -169,7 +168,7 @@ static enum err copy_range(struct download_attempt *r,
         return ERR_CANCELLED;
     if (bulk_copy(&r->bulk, r->source, rec->offset, rec->offset + rec->len,
                   &checksum) != ERR_OK ||
-        (r->has_checksum && checksum != r->checksum))
+        checksum != r->checksum)
         return fail_source(r);
     return ERR_OK;
 }
@@ -257,7 +256,6 @@ static enum err on_record(const struct sparse_record *rec, void *arg)
     if (rec->kind == SPARSE_SOURCE)
         return open_source(r, rec);
     if (rec->kind == SPARSE_CHECKSUM) {
-        r->has_checksum = true;
         r->checksum = rec->offset;
         return ERR_OK;
     }
@@ -443,7 +441,7 @@ static enum err attempt(struct cli *c, const struct download *d,
     if (r.has_source_failed)
         atomic_store(&avoids_source, true);
     else if (r.follows)
-        s->follows = false; /* the node is older, or was restarted */
+        s->follows = false; /* the node may have been restarted */
     else if ((e = check_damage(c, &r, s, e)) != ERR_AGAIN)
         return e;
     e = start_over(&r, s);
@@ -491,7 +489,7 @@ uint64_t blob_hint_held_bytes(struct cli *c, const char *hash)
     json_auto_t *v = NULL;
 
     return blob_query_status(c, hash, &v, NULL) == ERR_OK
-               ? api_u64(v, "allocated_bytes", api_u64(v, "held_bytes", 0))
+               ? api_u64(v, "allocated_bytes", 0)
                : 0;
 }
 

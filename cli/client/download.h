@@ -3,7 +3,7 @@
  * For a regular file, the request accepts the sparse encoding (formats/sparse_stream.h), so zeros are neither sent
  * nor written. A new file is written in the order in which the node fetches its parts. If
  * the user may open the node's Unix socket, the kernel clones or copies the ranges that the
- * node has verified. An older node sends the plain bytes.
+ * node has verified.
  *
  * Thread: main, or a thread with a connection of its own. */
 #pragma once

@@ -94,7 +94,7 @@ struct failover {
 
 static enum member_state read_state(const struct http_reply *r)
 {
-    /* Versions before 0.6.0 do not send the header. */
+    /* A proxy may remove the header, or respond in place of the node. */
     if (*r->member == '\0')
         return r->status == 200  ? MEMBER_READY
                : r->status < 500 ? MEMBER_MISADDRESSED

@@ -3,8 +3,7 @@
  *
  *   1. The batch jobs share all batches, and request the files of one at a time.
  *   2. A file job writes one file that its batch has left, with a request of its
- *      own. Such a file is large or damaged, needs its own transfer, or comes from
- *      a node that does not accept batches.
+ *      own. Such a file is large or damaged, or needs its own transfer.
  *
  * A transfer delivers the files in no fixed order. While it runs, one batch job at a
  * time therefore looks up one file of each waiting batch:
@@ -391,15 +390,14 @@ static enum err run_copy_job(struct pool_worker *w, void *arg, size_t i,
     return e;
 }
 
-static enum err plan_batches(struct copier *k, struct cli *c)
+static enum err plan_batches(struct copier *k)
 {
     const struct copy_config *config = k->config;
     size_t fitting = 0;
 
     for (size_t i = 0; i < config->len; i++)
         fitting += fits_batch(config, config->wanted[i]);
-    if (fitting < 2 ||
-        (config->origin == NULL && !blob_batch_hint_supported(c)))
+    if (fitting < 2)
         return ERR_OK;
     k->batch_len = config->len / BATCHES_MIN + 1;
     if (k->batch_len > BATCH_GET_MAX)
@@ -453,7 +451,7 @@ enum err copy_files(struct cli *c, const struct copy_config *config,
             config->transfer != NULL ? ARRIVAL_RUNNING : ARRIVAL_COMPLETE};
     enum err e;
 
-    e = plan_batches(&k, c);
+    e = plan_batches(&k);
     k.pool.len = k.batch_jobs + config->len;
     if (e == ERR_OK)
         e = pool_run(c, &k.pool, em);

@@ -586,6 +586,7 @@ static bool status_is_ok(CURL *curl)
     return status >= 200 && status <= 299;
 }
 
+/* A proxy may replace the media type, and the encoding must never pass for the content. */
 static bool is_sparse(CURL *curl)
 {
     const char *type = NULL;
@@ -1126,8 +1127,6 @@ static void note_reply(struct http *h)
              http_node_status(h));
     h->reply->is_idempotent = *reply_header(h, "X-Firn-Idempotent") != '\0';
     h->reply->used_stored_login = h->login.is_stored;
-    snprintf(h->reply->date, sizeof h->reply->date, "%s",
-             reply_header(h, "Date"));
     snprintf(h->reply->etag, sizeof h->reply->etag, "%s",
              reply_header(h, "ETag"));
     snprintf(h->reply->location, sizeof h->reply->location, "%s",

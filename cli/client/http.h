@@ -75,7 +75,6 @@ bool http_is_read(const struct http_request *rq);
 struct http_reply {
     long status;
     char type[64];  /* media type without parameters, "" when not given */
-    char date[40];  /* the server's clock as it was sent, "" when it was not */
     bool is_sparse; /* see formats/sparse_stream.h; set before `on_size` runs */
     char etag[HTTP_ETAG_SIZE]; /* "" when not given */
     char location[200];        /* "" when not given */

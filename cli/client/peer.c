@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/client/legacy.h"
 #include "cli/util/opts.h"
 
 /* ---- a peer from its JSON ---- */
@@ -219,11 +218,5 @@ enum err peer_call(struct cli *c, const char *method, const char *who,
 
 enum err peer_read_graph(struct cli *c, json_t **out, struct errmsg *em)
 {
-    enum err e =
-        api_call(c, "GET", "/api/v1/topology?flows=false", NULL, out, em);
-
-    /* A node older than 0.7.0 refuses the parameter. */
-    return legacy_lacks_parameter(c, e, em)
-               ? api_call(c, "GET", "/api/v1/topology", NULL, out, em)
-               : e;
+    return api_call(c, "GET", "/api/v1/topology?flows=false", NULL, out, em);
 }

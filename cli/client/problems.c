@@ -516,13 +516,6 @@ void problem_read_code(const struct http_reply *r,
     snprintf(out, PROBLEM_CODE_SIZE, "%s", api_str(doc, "code"));
 }
 
-bool problem_is_too_old(const struct http_reply *r)
-{
-    json_auto_t *doc = parse_problem(r);
-
-    return is_node_too_old(doc);
-}
-
 /* A proxy's 404 or 409 says nothing about the node's resources. */
 static enum err refuse_foreign(const struct http_reply *r, struct errmsg *em)
 {

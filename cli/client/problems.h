@@ -26,9 +26,6 @@ void problem_add_details(struct errmsg *em, const char *details);
  * keeps the line of --verbose. */
 void problem_reword(struct errmsg *em, const char *text);
 
-/* Does `r` say that the node does not know a field or parameter of the request? */
-bool problem_is_too_old(const struct http_reply *r);
-
 /* The code of the problem in `r`, such as "kv_not_found"; "" if `r` has none. */
 void problem_read_code(const struct http_reply *r,
                        char out[static PROBLEM_CODE_SIZE]);

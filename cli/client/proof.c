@@ -40,12 +40,10 @@ enum proof_result proof_check(const char *token, const struct http_reply *reply,
     const char *node = api_str(proof, "node");
     char actual[CERT_FINGERPRINT_SIZE];
 
-    if (!is_valid_proof(token, proof))
+    if (!is_valid_proof(token, proof) || !text_is_hash(node))
         return PROOF_NONE;
     *out = (struct http_member){0};
-    /* Version 0.6.0 does not state its id. */
-    snprintf(out->id, sizeof out->id, "%s",
-             text_is_hash(node) ? node : covered);
+    snprintf(out->id, sizeof out->id, "%s", node);
     if (cert == NULL)
         return PROOF_DIRECT;
     if (cert_fingerprint(cert, actual) != ERR_OK ||

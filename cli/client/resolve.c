@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/client/resolve.h"
 #include "cli/util/human.h"
@@ -379,11 +378,6 @@ static void put_state(struct buf *out, const json_t *response)
                           name);
         return;
     }
-    if (strcmp(state, "unordered") == 0) {
-        (void)!buf_printf(out, "a node of 0.3.0 or older may have a newer %s. ",
-                          name);
-        return;
-    }
     put_member(out, json_object_get(newest, "owner"));
     if (strcmp(state, "removed") == 0)
         (void)!buf_printf(out, " has removed %s; only copies are left. ", name);
@@ -512,22 +506,13 @@ static enum err query_resolve(struct cli *c, const char *word,
     return api_call(c, "GET", path_text(&p), NULL, out, em);
 }
 
-/* An older node refuses `newest`, and prefers any version that it has. */
 static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
                               const char *owner, json_t **out,
                               struct errmsg *em)
 {
-    enum err e;
-
     if (owner != NULL)
         return query_resolve(c, word, "owner", owner, out, em);
-    e = query_resolve(c, word, ask_peers ? "newest" : NULL, "true", out, em);
-    if (!ask_peers || !legacy_lacks_parameter(c, e, em))
-        return e;
-    e = query_resolve(c, word, "peers", "true", out, em);
-    if (e == ERR_OK && is_local_name(*out))
-        cli_note(c, "This node is too old to ask others for a newer %s.", word);
-    return e;
+    return query_resolve(c, word, ask_peers ? "newest" : NULL, "true", out, em);
 }
 
 size_t resolve_name_len(const char *word)

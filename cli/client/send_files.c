@@ -334,8 +334,7 @@ static void take_known(struct file_sender *s)
     }
 }
 
-/* Reset `is_known` for the files that the node lacks. After an error, and with a node that has no
- * batches, that is done for all of them. */
+/* Reset `is_known` for the files that the node lacks. After an error, that is done for all of them. */
 static void hint_known_files(struct cli *c, struct file_sender *s)
 {
     size_t len = s->sent->list->len;
@@ -414,7 +413,7 @@ enum err send_files(struct cli *c, const struct sent_files *sent,
         take_known(&s);
         if (sent->checks_known)
             hint_known_files(c, &s);
-        plan_jobs(&s, files > 1 && blob_batch_hint_supported(c));
+        plan_jobs(&s, files > 1);
         config.total = s.bytes;
         config.len = s.large_len + s.batches_len;
         if (s.large_len < BATCH_CONNECTIONS)

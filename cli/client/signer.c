@@ -23,7 +23,7 @@ struct signer {
     struct minisign_secret key;
     struct hash cluster;
     uint64_t lifetime_s;     /* --expires; 0: none */
-    json_t *future_counters; /* of GET /trust; NULL if the node is too old */
+    json_t *future_counters; /* of GET /trust */
 };
 
 /* ---- the key ---- */
@@ -225,13 +225,8 @@ static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
     json_auto_t *trust = NULL;
     enum err e = api_call(c, "GET", "/api/v1/trust", NULL, &trust, em);
 
-    if (strcmp(c->problem, "route_not_found") == 0) {
-        err_set(em, "The node is too old to store signatures. Upgrade it to "
-                    "0.4.0 or later.");
-        c->problem[0] = '\0'; /* the caller's own route may exist */
-        e = ERR_UNSUPPORTED;
-    } else if (e == ERR_OK &&
-               hash_parse(api_str(trust, "cluster"), &s->cluster) != ERR_OK) {
+    if (e == ERR_OK &&
+        hash_parse(api_str(trust, "cluster"), &s->cluster) != ERR_OK) {
         err_set(em, "The node did not report the id of its cluster.");
         e = ERR_PROTO;
     }
@@ -306,8 +301,7 @@ enum err signer_check_revision(struct cli *c, const struct opts *o,
 
     start_history_path(&p, true, name);
     if (signer_has_empty_key(o))
-        e = api_find(c, path_text(&p),
-                     API_ABSENT("config_not_found", API_UNSUPPORTED), &history,
+        e = api_find(c, path_text(&p), API_ABSENT("config_not_found"), &history,
                      em);
     if (e != ERR_OK)
         return e;

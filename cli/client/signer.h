@@ -23,8 +23,7 @@ struct signer;
 
 /* Load the key, read --expires, and fetch the cluster's id from the node. Call this before any
  * upload. `*out` is NULL if no key is given. Prompts for the password of an encrypted key.
- *   ERR_INVALID      the key is unusable, or --expires is invalid or given without a key
- *   ERR_UNSUPPORTED  the node is too old to store signatures
+ *   ERR_INVALID  the key is unusable, or --expires is invalid or given without a key
  * Other errors are those of api_call(). */
 ERR_RESULT enum err signer_open(struct cli *c, const struct opts *o,
                                 struct signer **out, struct errmsg *em);

@@ -182,10 +182,7 @@ enum err space_check_transfer(void *arg, const json_t *transfer,
 {
     uint64_t fetched = api_u64(transfer, "bytes_fetched", 0);
     uint64_t done = api_u64(transfer, "bytes_done", 0);
-    /* An older node reports only the size, and stores all of it. */
-    bool has_need = json_object_get(transfer, "space_needed") != NULL;
-    uint64_t bytes =
-        api_u64(transfer, has_need ? "space_needed" : "size", UINT64_MAX);
+    uint64_t bytes = api_u64(transfer, "space_needed", UINT64_MAX);
     struct space_need need;
 
     if (bytes == UINT64_MAX)

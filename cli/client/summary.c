@@ -30,15 +30,13 @@ void summary_start(void)
 void summary_add(const json_t *transfer, bool is_part)
 {
     uint64_t size = api_u64(transfer, "bytes_done", 0);
-    /* An older node receives all content unencoded. */
-    uint64_t plain = api_u64(transfer, "bytes_fetched", 0);
     uint64_t started, ended;
 
     pthread_mutex_lock(&lock);
     if (when_parse(api_str(transfer, "started"), &started) &&
         when_parse(api_str(transfer, "ended"), &ended) && ended > started)
         total.longest_ms = max_u64(total.longest_ms, ended - started);
-    total.wire += api_u64(transfer, "bytes_wire", plain);
+    total.wire += api_u64(transfer, "bytes_wire", 0);
     if (is_part)
         total.size_of_parts += size;
     else

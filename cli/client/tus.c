@@ -176,7 +176,7 @@ static char *make_creation_path(const struct tus_client *t)
 }
 
 /* Returns false after any failure. Unless the catalogue refused the image, the plain upload then
- * reports the failure, or succeeds: a released node does not forward the headers of tus, and the
+ * reports the failure, or succeeds: a proxy may refuse the requests of tus, and the
  * number of resumable uploads is limited. */
 static bool create_upload_as_hint(struct tus_client *t)
 {

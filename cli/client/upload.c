@@ -169,9 +169,6 @@ static void read_progress(void *arg)
         if (done > u->f->done && done <= u->f->size)
             infile_skip(u->f, done - u->f->done, false);
     }
-    /* A node up to 0.7.0 notices no change, but it gives up once it cannot report its progress. */
-    if (u->f->refuses_changes && infile_has_changed(u->f))
-        (void)shutdown(u->channel, SHUT_RDWR);
 }
 
 /* Returns the id of a new channel in `u->channel`, which is borrowed from *grant; NULL if the
@@ -212,14 +209,8 @@ static enum err put_descriptor(struct cli *c, struct blob_upload *u,
     }
     if (u->channel >= 0)
         close(u->channel);
-    if (e == ERR_OK && out->status < 300) {
+    if (e == ERR_OK && out->status < 300)
         infile_skip(f, f->size - f->done, false);
-        if (f->refuses_changes && infile_has_changed(f))
-            cli_warn(
-                "%s changed near the end of the upload. If the node has "
-                "version 0.7.0 or older, the stored copy may be inconsistent.",
-                f->name);
-    }
     if (e != ERR_OK || out->status != 415)
         return e;
     http_reply_clear(out);
@@ -265,7 +256,6 @@ static struct http_request request_rest(void *arg, uint64_t max_bytes)
     return rq;
 }
 
-/* Every node with resumable uploads accepts the sparse encoding. */
 static enum err put_resumable(struct cli *c, struct blob_upload *u,
                               const char *path, struct http_reply *out,
                               struct errmsg *em)

@@ -7,7 +7,7 @@
  *   resumable   for a large regular file: like sparse, but it continues after an
  *               interruption (tus.h).
  *   sparse      holes and blocks of zeros are not sent (formats/sparse_stream.h).
- *   plain       for small files, and for older nodes.
+ *   plain       for small files.
  *
  * The upload always uses the client's ordinary connection, so it needs the same rights, and
  * appears in the audit log, whatever the method.

@@ -59,9 +59,10 @@ static void set_status(struct watch *w, const char *code)
     }
 }
 
-/* The response to a plain query has no status, and neither has any response of version 0.6.0. */
-static void hint_status(struct watch *w, struct http *h)
+/* The response to a plain query has no status. */
+static void hint_status(struct watch *w)
 {
+    struct http *h = w->c->http;
     uint64_t now = clock_mono_ms();
     const struct http_request rq = {.method = "GET",
                                     .path = "/readyz",
@@ -168,7 +169,7 @@ static bool prepare_next(struct watch *w, bool is_outage, enum err *e,
         return false;
     if (*e == ERR_OK) {
         end_outage(w);
-        hint_status(w, w->c->http);
+        hint_status(w);
     } else if (is_outage && !w->needs_first_response) {
         pause_ms = count_failure(w, *e, em);
     } else {
@@ -260,8 +261,6 @@ struct watch_reader {
     struct watch *watch;
     const struct watch_stream *stream;
     struct sse_parser sse;
-    bool lacks_status;  /* the stream is that of an older node */
-    struct http *probe; /* a second connection for that case, or NULL */
 };
 
 static enum err on_bytes(void *arg, const void *bytes, size_t len)
@@ -270,7 +269,6 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     const char *initial = http_node_status(r->watch->c->http);
     enum err e;
 
-    r->lacks_status = *initial == '\0';
     end_outage(r->watch);
     e = sse_feed(&r->sse, bytes, len, r->stream->on_event, r->stream->arg);
     set_status(r->watch, *r->sse.status != '\0' ? r->sse.status : initial);
@@ -281,10 +279,6 @@ static void on_tick(void *arg)
 {
     struct watch_reader *r = arg;
 
-    if (r->lacks_status && r->watch->warns_if_stale &&
-        (r->probe != NULL ||
-         http_new_worker(r->watch->c->http, &r->probe, NULL) == ERR_OK))
-        hint_status(r->watch, r->probe);
     if (r->stream->on_tick != NULL)
         r->stream->on_tick(r->stream->arg);
 }
@@ -305,7 +299,6 @@ static enum err read_connection(struct watch_reader *r, struct errmsg *em)
     };
     reply_auto_t reply = {0};
 
-    r->lacks_status = false;
     sse_restart(&r->sse);
     return send_request(r->watch, &rq, &reply, em);
 }
@@ -327,6 +320,5 @@ enum err watch_events(struct watch *w, const struct watch_stream *s,
         }
     } while (prepare_next(w, is_outage, &e, em));
     sse_clear(&r.sse);
-    http_free(r.probe);
     return e;
 }

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "cli/client/legacy.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/diag.h"
@@ -169,7 +168,7 @@ static enum err read_newest(struct cli *c, uint64_t *out, struct errmsg *em)
 }
 
 /* A forwarded request never has the scope admin, so --node reads the lines that the node has
- * shipped. A node that predates shipping forwards the request, which explains the refusal. */
+ * shipped. */
 static enum err choose_shipped(struct cli *c, struct errmsg *em)
 {
     json_auto_t *page = NULL;
@@ -177,12 +176,8 @@ static enum err choose_shipped(struct cli *c, struct errmsg *em)
 
     if (e == ERR_OK)
         e = request_newest(c, &page, em);
-    if (e == ERR_OK) {
+    if (e == ERR_OK)
         logs_note_shipped(c, page, "");
-    } else if (legacy_lacks_parameter(c, e, em)) {
-        e = http_choose_node(c->http, c->node);
-        c->node = NULL;
-    }
     return e;
 }
 

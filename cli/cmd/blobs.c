@@ -14,7 +14,6 @@
 #include "cli/client/failover.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
-#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/client/pool.h"
 #include "cli/client/resolve.h"
@@ -721,23 +720,18 @@ static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
              is_dry ? "would be deleted" : "deleted");
 }
 
-/* An older node refuses the field, so it is sent only if the option is given. */
-static bool add_flag(json_t *rq, const struct opts *o, const char *name)
-{
-    return !opts_has(o, name) ||
-           json_object_set_new(rq, name, json_true()) == 0;
-}
-
 static enum err cmd_prune(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     bool is_dry = opts_has(o, "dry-run");
-    json_auto_t *rq = json_pack("{s:b, s:b}", "dry_run", (int)is_dry,
-                                "untagged", (int)opts_has(o, "untagged"));
+    json_auto_t *rq = json_pack("{s:b, s:b, s:b, s:b}", "dry_run", (int)is_dry,
+                                "untagged", (int)opts_has(o, "untagged"),
+                                "superseded", (int)opts_has(o, "superseded"),
+                                "fold", (int)opts_has(o, "fold"));
     json_auto_t *v = NULL;
     enum err e = ERR_NOMEM;
 
-    if (add_flag(rq, o, "superseded") && add_flag(rq, o, "fold"))
+    if (rq != NULL)
         e = api_call_slow(c, "POST", "/api/v1/storage/prune", rq, &v, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(v);

@@ -77,10 +77,6 @@ enum err clones_renew_identity(struct cli *c, const char *invitation,
     if (e == ERR_OK)
         e = api_call(c, "DELETE", "/api/v1/cluster?new_identity=true", NULL,
                      NULL, em);
-    if (e != ERR_OK && c->lacks_parameter)
-        problem_reword(
-            em, "The node is too old for --new-identity.\nStop it, run `firnd "
-                "--new-identity` with its settings, start it, and join again.");
     if (e != ERR_OK)
         return e;
     while (pause_before(end_ms))

@@ -6,9 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/feature_level.h"
 #include "base/units.h"
-#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/clones.h"
 #include "cli/cmd/cmd.h"
@@ -112,8 +110,7 @@ static bool is_host_name(const char *text)
                              number > 0 && number <= UINT16_MAX);
 }
 
-/* Puts the values of --address into a request. Without any the field is left out,
- * because older nodes refuse it. */
+/* Puts the values of --address into a request. */
 static enum err add_addresses(const struct opts *o, json_t *body,
                               struct errmsg *em)
 {
@@ -165,17 +162,12 @@ static enum err read_invitation(const struct opts *o, json_t **out,
     uint64_t seconds = 3600;
     enum err e = read_time(o, &seconds, em);
 
-    *out = json_pack("{s:I, s:b}", "expires_s", (json_int_t)seconds, "reusable",
-                     (int)opts_has(o, "reusable"));
-    /* Older nodes refuse these fields, even if they are false. */
-    if (opts_has(o, "ephemeral") &&
-        json_object_set_new(*out, "ephemeral", json_true()) != 0)
-        return ERR_NOMEM;
-    if (opts_has(o, "consumer") &&
-        json_object_set_new(*out, "consumer", json_true()) != 0)
-        return ERR_NOMEM;
-    if (opts_has(o, "replace") &&
-        json_object_set_new(*out, "replace", json_true()) != 0)
+    *out = json_pack(
+        "{s:I, s:b, s:b, s:b, s:b}", "expires_s", (json_int_t)seconds,
+        "reusable", (int)opts_has(o, "reusable"), "ephemeral",
+        (int)opts_has(o, "ephemeral"), "consumer", (int)opts_has(o, "consumer"),
+        "replace", (int)opts_has(o, "replace"));
+    if (*out == NULL)
         return ERR_NOMEM;
     if (e == ERR_OK)
         e = cluster_check_replace(o, em);
@@ -212,13 +204,6 @@ static enum err invite(struct cli *c, const json_t *body, json_t *created,
     json_auto_t *code = NULL;
     enum err e = api_call(c, "POST", CODES_PATH, body, &code, em);
 
-    if (e != ERR_OK && api_flag(body, "replace") && c->lacks_parameter)
-        problem_reword(em, "The node is too old for --replace.\nUpgrade all "
-                           "members to Firn 0.6.0 or later.");
-    else if (e != ERR_OK && json_object_get(body, "consumer") != NULL &&
-             c->lacks_parameter)
-        problem_reword(em, "The node is too old for --consumer.\nUpgrade all "
-                           "members to Firn 0.4.0 or later.");
     if (e == ERR_OK && created != NULL &&
         json_object_set(code, "created", created) != 0)
         e = ERR_NOMEM;
@@ -373,13 +358,6 @@ static const json_t *find_self(const json_t *cluster)
     return NULL;
 }
 
-/* Nodes before 0.7.0 have no `linked`. */
-static bool is_linked(const json_t *member)
-{
-    return api_flag(member, "connected") &&
-           !json_is_false(json_object_get(member, "linked"));
-}
-
 /* A node that has just joined knows only of a few members that they are running. */
 static void report_namesakes(const struct cli *c, const json_t *cluster)
 {
@@ -392,7 +370,7 @@ static void report_namesakes(const struct cli *c, const json_t *cluster)
         const char *id = api_str(m, "id");
 
         if (m == self || *name == '\0' ||
-            strcmp(api_str(m, "name"), name) != 0 || is_linked(m) ||
+            strcmp(api_str(m, "name"), name) != 0 || api_flag(m, "linked") ||
             strcmp(id, api_str(self, "added_by")) == 0 ||
             ++named > MAX_NAMESAKES)
             continue;
@@ -558,17 +536,6 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
     has_relay = note_relay(c, api_str(body, "code"));
     e = api_call_slow(c, "POST", CLUSTER_PATH "/join?report=true", body,
                       &report, em);
-    if (legacy_lacks_parameter(c, e, em))
-        e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
-    if (e != ERR_OK && opts_has(o, "address") && c->lacks_parameter)
-        problem_reword(
-            em, was_member
-                    ? "The node is too old for --address.\nRun `firn connect "
-                      "ID@IP:PORT` instead; `firn node` on another member "
-                      "shows its id and addresses."
-                    : "The node is too old for --address.\nUpgrade the node, "
-                      "or join with a new invitation from `firn cluster "
-                      "invite`.");
     if (!has_relay && (strcmp(c->problem, "peer_unreachable") == 0 ||
                        strcmp(c->problem, "peer_timeout") == 0))
         problem_reword(
@@ -616,17 +583,14 @@ static enum err check_opening(struct cli *c, const json_t *cluster, bool *opens,
     *opens = false;
     if (strcmp(state, "member") != 0 && strcmp(state, "removed") != 0)
         return ERR_OK;
-    e = api_find(c, ACCESS_PATH, API_ABSENT(API_UNSUPPORTED), &access, em);
-    /* Older nodes report only `peers`. */
-    *opens = !json_is_array(json_object_get(access, "peers")) &&
-             !json_is_false(json_object_get(access, "open_without_cluster"));
+    e = api_call(c, "GET", ACCESS_PATH, NULL, &access, em);
+    *opens = !json_is_false(json_object_get(access, "open_without_cluster"));
     return e;
 }
 
 /* Not a note: --quiet and --json must not hide it. */
 static void warn_about_rejoin(const json_t *join)
 {
-    const char *source = api_str(join, "source");
     char line[400];
 
     if (!json_is_object(join))
@@ -634,11 +598,8 @@ static void warn_about_rejoin(const json_t *join)
     fputs("Warning: at its next start, this node tries to join with its "
           "configured invitation.\n",
           stderr);
-    /* Older nodes do not report the source. */
     snprintf(line, sizeof line, "To prevent that, remove %s.",
-             *source != '\0'
-                 ? source
-                 : "the invitation from /etc/firn/join or from the settings");
+             api_str(join, "source"));
     term_line(stderr, line);
 }
 
@@ -846,21 +807,12 @@ static void report_revoked(const struct cli *c, const char *name,
     const json_t *one;
     size_t i;
 
-    if (reusable == 0 && json_array_size(revoked) == 0)
+    if (json_array_size(revoked) == 0)
         return;
-    /* Older nodes report only the number. */
-    if (revoked == NULL)
-        cli_note(
-            c,
-            "All reusable invitations were revoked, because %s may know them.",
-            name);
-    else
-        cli_note(c, "These %sinvitations were revoked, because %s %s them:",
-                 json_array_size(revoked) == reusable ? "reusable " : "", name,
-                 keeps_others ? "created" : "may know");
+    cli_note(c, "These %sinvitations were revoked, because %s %s them:",
+             json_array_size(revoked) == reusable ? "reusable " : "", name,
+             keeps_others ? "created" : "may know");
     json_array_foreach(revoked, i, one) note_invitation(c, one);
-    if (revoked == NULL)
-        cli_note(c, "`firn cluster invite --reusable` creates a new one.");
     if (reusable > 0 && !keeps_others)
         cli_note(c, "`firn cluster remove --keep-invitations` removes a node "
                     "without revoking them.");
@@ -1080,21 +1032,17 @@ static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
 {
     json_auto_t *cluster = NULL, *report = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
-    bool has_report = api_u64(json_object_get(cluster, "feature_level"),
-                              "current", 0) >= FEATURE_LEVEL;
-    struct path p;
+    path_auto_t p = {0};
 
     path_start(&p, CLUSTER_PATH "/recover");
     path_query(&p, "force", opts_has(o, "force") ? "true" : NULL);
-    path_query(&p, "report", has_report ? "true" : NULL);
+    path_query(&p, "report", "true");
     if (e == ERR_OK && !opts_has(o, "yes"))
         e = confirm_recovery(cluster, opts_has(o, "force"), em);
     if (e == ERR_OK)
-        e = api_call(c, "POST", path_text(&p), NULL,
-                     has_report ? &report : NULL, em);
-    if (e == ERR_OK && has_report)
+        e = api_call(c, "POST", path_text(&p), NULL, &report, em);
+    if (e == ERR_OK)
         print_recovery(c, report);
-    path_clear(&p);
     return e;
 }
 

@@ -16,7 +16,6 @@
 #include "base/text.h"
 #include "cli/client/failover.h"
 #include "cli/client/infile.h"
-#include "cli/client/legacy.h"
 #include "cli/client/send_files.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/collections.h"
@@ -108,8 +107,7 @@ static enum err write_skipped(struct slice path, struct buf *out)
 }
 
 /* The result ends with a NUL. */
-static enum err write_entries(const struct sent_files *s, bool lists_skipped,
-                              struct buf *out)
+static enum err write_entries(const struct sent_files *s, struct buf *out)
 {
     const struct tree_list *l = s->list;
     enum err e = buf_printf(out, "{\"entries\":[");
@@ -117,10 +115,10 @@ static enum err write_entries(const struct sent_files *s, bool lists_skipped,
     for (size_t i = 0; e == ERR_OK && i < l->len; i++) {
         if (s->failures[i] == ERR_OK)
             e = write_entry(&l->entries[i], s->hashes[i], out);
-        else if (s->failures[i] != ERR_NOT_FOUND && lists_skipped)
+        else if (s->failures[i] != ERR_NOT_FOUND)
             e = write_skipped(l->entries[i].path, out);
     }
-    for (size_t at = 0; e == ERR_OK && lists_skipped && at < l->skipped.len;) {
+    for (size_t at = 0; e == ERR_OK && at < l->skipped.len;) {
         struct slice path = slice_of_string((const char *)l->skipped.ptr + at);
 
         at += path.len + 1;
@@ -130,9 +128,8 @@ static enum err write_entries(const struct sent_files *s, bool lists_skipped,
     return e == ERR_OK ? buf_add(out, "]}", sizeof "]}") : e;
 }
 
-static enum err post_collection(struct cli *c, const struct sent_files *s,
-                                const char *name, const char *tag,
-                                bool lists_skipped, json_t **out,
+static enum err make_collection(struct cli *c, const struct sent_files *s,
+                                const char *name, const char *tag, json_t **out,
                                 struct errmsg *em)
 {
     struct http_request rq = {.method = "POST"};
@@ -142,7 +139,7 @@ static enum err post_collection(struct cli *c, const struct sent_files *s,
     enum err e;
 
     buf_init(&body, SIZE_MAX / 2);
-    e = write_entries(s, lists_skipped, &body);
+    e = write_entries(s, &body);
     path_start(&p, "/api/v1/collections");
     path_file_name(&p, name);
     path_query(&p, "tag", tag);
@@ -155,23 +152,6 @@ static enum err post_collection(struct cli *c, const struct sent_files *s,
     if (e == ERR_OK)
         e = api_parse(&reply, out, em);
     buf_clear(&body);
-    return e;
-}
-
-/* An older node refuses the kind "skipped". */
-static enum err make_collection(struct cli *c, const struct sent_files *s,
-                                const char *name, const char *tag, json_t **out,
-                                struct errmsg *em)
-{
-    enum err e = post_collection(c, s, name, tag, true, out, em);
-
-    if (e == ERR_OK || strcmp(c->problem, "invalid_request") != 0)
-        return e;
-    *em = (struct errmsg){0};
-    e = post_collection(c, s, name, tag, false, out, em);
-    if (e == ERR_OK)
-        cli_note(c, "The node is too old to record the skipped paths, so `firn "
-                    "get --delete` will delete them.");
     return e;
 }
 
@@ -365,7 +345,6 @@ enum err collection_add(struct cli *c, const struct opts *o,
 
 /* ---- firn send ---- */
 
-/* The client writes the label, so that it also works with older nodes. */
 void label_ticket(json_t *response, const char *name, uint64_t bytes)
 {
     char text[TICKET_TEXT_SIZE];
@@ -381,23 +360,17 @@ void label_ticket(json_t *response, const char *name, uint64_t bytes)
     json_object_set_new(response, "ticket", json_string(text));
 }
 
-/* Members need no share. An older node refuses the parameter `open`, and always creates one. */
+/* Members need no share. */
 static enum err query_ticket(struct cli *c, const char *hash,
                              bool is_for_members, json_t **out,
                              struct errmsg *em)
 {
-    struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/blobs/",
-                      .name = hash,
-                      .suffix = "/ticket?sequence=true&open=false"};
+    const struct thing t = {.method = "GET",
+                            .prefix = "/api/v1/blobs/",
+                            .name = hash,
+                            .suffix = "/ticket?sequence=true",
+                            .query = is_for_members ? "&open=false" : NULL};
 
-    if (is_for_members) {
-        enum err e = thing_call(c, &t, NULL, out, em);
-
-        if (!legacy_lacks_parameter(c, e, em))
-            return e;
-    }
-    t.suffix = "/ticket?sequence=true";
     return thing_call(c, &t, NULL, out, em);
 }
 

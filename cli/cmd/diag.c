@@ -10,11 +10,11 @@
 #include "cli/client/problems.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
-#include "cli/cmd/legacy.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
+enum { LOGS_LINES_MAX = 1000 }; /* in one response */
 enum { LINES = 100, MERGE_INTERVAL_MS = 1000, CLOCK_SKEW_MS = 5000 };
 #define UNREACHABLE "the node cannot be reached; "
 
@@ -91,9 +91,14 @@ static void warn_of_gap(const json_t *response)
                  "than they were read");
 }
 
-enum err logs_request(struct cli *c, const struct opts *o, unsigned lines,
-                      const char *lost_node, struct watch *w, uint64_t *since,
-                      json_t **items, struct errmsg *em)
+/* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
+ * 0, and advances `*since`. Unless `w` is NULL, the request is a long
+ * poll. Unless `lost_node` is NULL, the lines are those that it has shipped; ERR_NOT_FOUND if
+ * no member holds anything of that node. */
+static enum err logs_request(struct cli *c, const struct opts *o,
+                             unsigned lines, const char *lost_node,
+                             struct watch *w, uint64_t *since, json_t **items,
+                             struct errmsg *em)
 {
     char limit[16], after[24];
     json_auto_t *doc = NULL;
@@ -149,7 +154,8 @@ static bool hint_shipped_log(struct cli *c, const struct opts *o,
     return http_choose_node(c->http, c->node) == ERR_OK && e == ERR_OK;
 }
 
-bool logs_is_node_lost(const struct cli *c)
+/* Did the latest request fail because it could not be forwarded to its node? */
+static bool logs_is_node_lost(const struct cli *c)
 {
     return strcmp(c->problem, "node_unreachable") == 0 ||
            strcmp(c->problem, "node_not_found") == 0 ||
@@ -238,26 +244,17 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
     struct watch w = {
         .c = c, .is_endless = follows, .needs_first_response = true};
     json_auto_t *doc = NULL, *noted = NULL;
-    json_auto_t *cursors = NULL; /* only if the node cannot merge */
     enum err e = http_choose_node(c->http, NULL);
 
     if (e != ERR_OK)
         return e;
     do {
         has_more = false;
-        if (cursors == NULL)
-            e = request_all(c, o, lines, &doc, em);
-        if (e != ERR_OK && doc == NULL && c->lacks_parameter) {
-            *em = (struct errmsg){0};
-            cursors = json_object();
-        }
-        if (cursors != NULL)
-            e = legacy_merge_logs(c, o, lines, cursors, &doc, em);
+        e = request_all(c, o, lines, &doc, em);
         if (e == ERR_OK) {
             const json_t *items = json_object_get(doc, "items");
 
-            has_more =
-                cursors == NULL && json_array_size(items) == LOGS_LINES_MAX;
+            has_more = json_array_size(items) == LOGS_LINES_MAX;
             warn_of_gap(doc);
             note_nodes(c, doc, &noted);
             e = print_log(c, items);

@@ -23,10 +23,8 @@
 #include "base/clock.h"
 #include "base/interfaces.h"
 #include "base/redact.h"
-#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
-#include "cli/cmd/doctor.h"
-#include "cli/cmd/legacy.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/verdict.h"
 #include "cli/util/firewall.h"
 #include "cli/util/human.h"
@@ -34,6 +32,34 @@
 #include "store/lock.h"
 
 enum { CHECK_COLUMN = 6, TEXT_COLUMN = 17, STALL_S = 15 };
+
+/* DOCTOR_NOTE occurs only on a terminal. Elsewhere, and with --strict, most notices are warnings. */
+enum doctor_verdict {
+    DOCTOR_OK,
+    DOCTOR_NOTE,
+    DOCTOR_WARN,
+    DOCTOR_FAIL,
+    DOCTOR_VERDICTS
+};
+
+struct doctor {
+    struct cli *c;
+    const struct opts *o;
+    bool is_here;        /* the node is, or would be, on this machine */
+    struct addr http;    /* is_here: where the URL leads */
+    json_t *node;        /* GET /api/v1/node; NULL: no node answers */
+    enum err answer;     /* why not */
+    bool is_refused;     /* a node responds, but not to this caller */
+    json_t *settings;    /* name: setting; NULL: not known */
+    json_t *findings;    /* GET /api/v1/findings; NULL: not known */
+    char data_dir[1024]; /* "" not known */
+    bool has_broken_service;
+    bool has_networks_finding;
+    size_t counts[DOCTOR_VERDICTS];
+    enum err failed; /* of writing */
+};
+
+typedef void doctor_check_fn(struct doctor *d);
 
 static const char *const verdicts[DOCTOR_VERDICTS] = {"ok", "note", "warn",
                                                       "fail"};
@@ -80,8 +106,10 @@ static enum doctor_verdict remark(const struct doctor *d)
     return is_for_terminal(d) ? DOCTOR_NOTE : DOCTOR_OK;
 }
 
-void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
-                const char *hint, const char *fmt, ...)
+/* Print one finding. `hint` says what to do; NULL or "": nothing. */
+__attribute__((format(printf, 5, 6))) static void
+doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
+           const char *hint, const char *fmt, ...)
 {
     char text[ERRMSG_MAX], clean[ERRMSG_MAX];
     va_list ap;
@@ -107,8 +135,8 @@ void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
 
 /* ---- questions to the node ---- */
 
-enum err doctor_get(struct doctor *d, const char *path,
-                    struct http_reply *reply, struct errmsg *em)
+static enum err doctor_get(struct doctor *d, const char *path,
+                           struct http_reply *reply, struct errmsg *em)
 {
     struct http_request rq = {
         .method = "GET", .path = path, .accept = "*/*", .stall_s = STALL_S};
@@ -125,7 +153,8 @@ static void note_failed_request(struct doctor *d, const struct errmsg *why)
                    why->text);
 }
 
-json_t *doctor_query(struct doctor *d, const char *path)
+/* The result is NULL after a failure. */
+static json_t *doctor_query(struct doctor *d, const char *path)
 {
     struct errmsg why = {0};
     json_t *v = NULL;
@@ -135,27 +164,12 @@ json_t *doctor_query(struct doctor *d, const char *path)
     return v;
 }
 
-bool doctor_walk(struct doctor *d, const char *list, pages_fn *fn, void *arg)
-{
-    struct errmsg why = {0};
-    enum err e = pages_walk_all(d->c, list, fn, arg, &why);
-
-    if (e != ERR_OK && *why.text != '\0')
-        note_failed_request(d, &why);
-    return e == ERR_OK;
-}
-
-/* The node, and with it its clock. */
 static enum err ask_node(struct doctor *d, struct errmsg *em)
 {
     reply_auto_t reply = {0};
-    enum err e;
+    enum err e = doctor_get(d, "/api/v1/node", &reply, em);
 
-    d->asked_ms = clock_wall_ms();
-    e = doctor_get(d, "/api/v1/node", &reply, em);
-    d->answered_ms = clock_wall_ms();
     if (e == ERR_OK) {
-        snprintf(d->date, sizeof d->date, "%s", reply.date);
         e = api_problem(&reply, em);
         problem_read_code(&reply, d->c->problem);
         d->is_refused = strcmp(d->c->problem, "token_required") == 0 ||
@@ -185,8 +199,6 @@ static void ask_settings(struct doctor *d)
 
     if (v != NULL)
         d->settings = by_name(json_object_get(v, "items"));
-    snprintf(d->settings_error, sizeof d->settings_error, "%s",
-             api_str(v, "trouble"));
 }
 
 /* Where a node that is started now would keep its data. */
@@ -237,7 +249,8 @@ static void clear_doctor(struct doctor *d)
 
 /* ---- settings ---- */
 
-const char *doctor_setting(const struct doctor *d, const char *name)
+/* A setting of the node as it is written in the file; "" when not known. */
+static const char *doctor_setting(const struct doctor *d, const char *name)
 {
     return api_str(json_object_get(d->settings, name), "text");
 }
@@ -252,7 +265,7 @@ static double doctor_number(const struct doctor *d, const char *name,
     return json_is_number(v) ? json_number_value(v) : otherwise;
 }
 
-bool doctor_has_p2p(const struct doctor *d)
+static bool doctor_has_p2p(const struct doctor *d)
 {
     return strcmp(api_str(json_object_get(d->node, "p2p"), "state"),
                   "running") == 0;
@@ -871,6 +884,17 @@ static enum err probe_service(const json_t *offer, void *arg)
     return ERR_OK;
 }
 
+static void probe_services(struct doctor *d)
+{
+    struct errmsg why = {0};
+
+    if (!http_is_forwarded(d->c->http) &&
+        pages_walk_all(d->c, "/api/v1/services", probe_service, d, &why) !=
+            ERR_OK &&
+        *why.text != '\0')
+        note_failed_request(d, &why);
+}
+
 static bool has(const json_t *finding, const char *field, const char *value)
 {
     return strcmp(api_str(finding, field), value) == 0;
@@ -967,18 +991,14 @@ static void say_findings(struct doctor *d)
     char path[80];
     size_t i;
 
-    if (!http_is_forwarded(d->c->http))
-        (void)doctor_walk(d, "/api/v1/services", probe_service, d);
+    probe_services(d);
     snprintf(path, sizeof path, "/api/v1/findings?passed=true&time=%" PRIu64,
              clock_wall_ms());
-    if (api_call(d->c, "GET", path, NULL, &d->findings, &why) != ERR_OK) {
-        if (legacy_lacks_route(d->c))
-            legacy_run_checks(d);
-        else
-            doctor_say(d, DOCTOR_FAIL, "findings",
-                       "Run the command again, or read the node's log.",
-                       "the node has not reported its findings: %.*s",
-                       (int)strcspn(why.text, "\n"), why.text);
+    if (verdict_read_findings(d->c, path, &d->findings, &why) != ERR_OK) {
+        doctor_say(d, DOCTOR_FAIL, "findings",
+                   "Run the command again, or read the node's log.",
+                   "the node has not reported its findings: %.*s",
+                   (int)strcspn(why.text, "\n"), why.text);
         return;
     }
     v = d->findings;

@@ -401,16 +401,15 @@ static void authors_label(const struct authors *a, const char *id,
 
 static const struct table_column columns[] = {
     {"NAME", false, 0},      {"ID", false, 1},     {"ACCESS", false, 0},
-    {"ENTRIES", true, 0},    {"SIZE", true, 0},    {"MISSING", true, 0},
+    {"KEYS", true, 0},       {"SIZE", true, 0},    {"MISSING", true, 0},
     {"NEIGHBOURS", true, 2}, {"SYNCED", false, 0},
 };
 
-enum { ENTRIES_COLUMN = 3, COLUMNS = sizeof columns / sizeof *columns };
+enum { COLUMNS = sizeof columns / sizeof *columns };
 
 struct document_listing {
     struct cli *c;
     bool has_former;
-    struct table_column columns[COLUMNS];
     struct table table;
 };
 
@@ -467,9 +466,6 @@ static enum err on_document(const json_t *v, void *arg)
     if (d->c->quiet) {
         term_line(stdout, *name != '\0' ? name : api_str(v, "id"));
     } else {
-        /* A node before 0.7.0 counts only entries. */
-        if (json_object_get(v, "keys") != NULL)
-            d->columns[ENTRIES_COLUMN].title = "KEYS";
         put_document(&d->table, v);
         d->has_former |= is_of_former_cluster(v);
     }
@@ -481,8 +477,7 @@ static enum err list_documents(struct cli *c, struct errmsg *em)
     struct document_listing d = {.c = c};
     enum err e;
 
-    memcpy(d.columns, columns, sizeof columns);
-    table_init(&d.table, d.columns, COLUMNS, term_is_tty(stdout), stdout);
+    table_init(&d.table, columns, COLUMNS, term_is_tty(stdout), stdout);
     e = pages_walk_all(c, "/api/v1/docs", on_document, &d, em);
     if (e == ERR_OK)
         e = table_print(&d.table);

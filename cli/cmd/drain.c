@@ -4,12 +4,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/shell.h"
 #include "cli/client/watch.h"
-#include "cli/cmd/legacy.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -17,6 +15,9 @@
 /* A drain counts as blocked only after this many polls in a row, because the nodes learn of each
  * other's replicas and free space with a delay. */
 #define BLOCKED_POLLS 5
+#define POLL_MS 500
+#define STALLED_MS 120000 /* the longest wait without progress */
+#define UNCOPIED_CONFIGS "No other member has copied these configurations:"
 
 static enum err call_drain(struct cli *c, const char *method, const char *id,
                            json_t **out, struct errmsg *em)
@@ -25,12 +26,8 @@ static enum err call_drain(struct cli *c, const char *method, const char *id,
                       .prefix = CLUSTER_PATH "/members/",
                       .name = id,
                       .suffix = "/drain"};
-    enum err e = thing_call(c, &t, NULL, out, em);
 
-    if (strcmp(c->problem, "route_not_found") == 0)
-        err_set(em, "The node runs an older release, which cannot drain "
-                    "members.\nUpgrade all members first.");
-    return e;
+    return thing_call(c, &t, NULL, out, em);
 }
 
 static bool has_state(const json_t *v, const char *state)
@@ -66,7 +63,7 @@ static void warn_if_stale(const json_t *drain)
               stderr);
 }
 
-/* Count the configurations whose current revision is at risk. Unless `f` is NULL, print them below
+/* Count the configurations whose current revision is at risk, and print them below
  * `heading`. The list omits the names that the caller may not read. */
 static uint64_t print_configs(FILE *f, const json_t *drain, const char *heading)
 {
@@ -74,7 +71,7 @@ static uint64_t print_configs(FILE *f, const json_t *drain, const char *heading)
     uint64_t count = api_u64(drain, "configurations_at_risk", 0);
     size_t i;
 
-    if (f == NULL || count == 0)
+    if (count == 0)
         return count;
     term_line(f, heading);
     json_array_foreach(names, i, name)
@@ -91,7 +88,7 @@ static bool has_field(const json_t *v, const char *name, const char *value)
     return strcmp(api_str(v, name), value) == 0;
 }
 
-/* The fields `items` and `configurations` have the released parts of the report. */
+/* The fields `items` and `configurations` repeat some of the losses. */
 static bool is_listed_elsewhere(const json_t *drain, const json_t *loss)
 {
     const json_t *v;
@@ -134,7 +131,7 @@ static void print_other_loss(FILE *f, const json_t *loss, bool with_reason)
     term_line(f, line);
 }
 
-/* Count the losses that the released fields omit. Unless `f` is NULL, print them below `heading`. */
+/* Count the losses that those fields omit. Unless `f` is NULL, print them below `heading`. */
 static uint64_t print_other_losses(FILE *f, const json_t *drain,
                                    const char *heading, bool with_reasons)
 {
@@ -162,8 +159,9 @@ static uint64_t print_other_losses(FILE *f, const json_t *drain,
 static void warn_if_uninspected(const json_t *drain, const char *name)
 {
     const char *cause =
-        has_field(drain, "inventory", "offline")       ? "is offline"
-        : has_field(drain, "inventory", "unsupported") ? "runs an older release"
+        has_field(drain, "inventory", "offline") ? "is offline"
+        : has_field(drain, "inventory", "unsupported")
+            ? "cannot list its content"
         : has_field(drain, "inventory", "pending") ? "has not responded in time"
         : has_field(drain, "inventory", "consumer") ? "is a consumer"
                                                     : NULL;
@@ -177,24 +175,7 @@ static void warn_if_uninspected(const json_t *drain, const char *name)
         term_line(stderr, line);
 }
 
-/* Like legacy_check_configs(), but a later node has the names in `drain`, and a failure is only a warning. */
-static bool has_last_configs(struct cli *c, const json_t *drain, const char *id,
-                             const char *heading)
-{
-    struct errmsg why = {0};
-    size_t count;
-
-    if (json_object_get(drain, "configurations") != NULL)
-        return print_configs(heading != NULL ? stderr : NULL, drain, heading) >
-               0;
-    if (legacy_check_configs(c, id, heading, &count, &why) != ERR_OK)
-        cli_warn(
-            "could not check whether the cluster loses configurations.\n%s",
-            why.text);
-    return count > 0;
-}
-
-enum err drain_fail_for_configs(const char *name, struct errmsg *em)
+static enum err fail_for_configs(const char *name, struct errmsg *em)
 {
     err_set(em,
             "The drain of %.64s has not finished.\nIt resumes by itself when "
@@ -288,11 +269,9 @@ static enum err read_loss(struct cli *c, const char *id, json_t **out,
 
     if (e == ERR_OK || *c->problem == '\0')
         return e;
-    fprintf(stderr,
-            "Warning: could not check whether the cluster loses images%s.\n",
-            strcmp(c->problem, "route_not_found") == 0
-                ? ", because the node runs an older release"
-                : "");
+    fputs("Warning: could not check whether the cluster loses images or "
+          "configurations.\n",
+          stderr);
     err_set(em, "%s", "");
     return ERR_OK;
 }
@@ -309,8 +288,7 @@ static bool is_interactive(const struct opts *o)
 }
 
 /* Returns the question to ask after the warnings, or NULL if the cluster loses nothing. */
-static const char *print_loss(struct cli *c, const json_t *drain,
-                              const char *id, const char *name)
+static const char *print_loss(const json_t *drain, const char *name)
 {
     const char *question =
         api_flag(drain, "stale") || has_field(drain, "inventory", "pending")
@@ -325,7 +303,7 @@ static const char *print_loss(struct cli *c, const json_t *drain,
         heading, sizeof heading,
         "Warning: without %.64s, no online member has these configurations:",
         name);
-    if (has_last_configs(c, drain, id, heading))
+    if (print_configs(stderr, drain, heading) > 0)
         question = "Continue without these configurations?";
     snprintf(heading, sizeof heading,
              "Warning: without %.64s, the cluster loses these items:", name);
@@ -334,13 +312,12 @@ static const char *print_loss(struct cli *c, const json_t *drain,
     return loses_images ? "Continue without these images?" : question;
 }
 
-static const char *warn_about_loss(struct cli *c, const json_t *drain,
-                                   const char *id, const char *name,
+static const char *warn_about_loss(const json_t *drain, const char *name,
                                    uint64_t *announced)
 {
-    const char *question = print_loss(c, drain, id, name);
+    const char *question = print_loss(drain, name);
 
-    *announced = api_u64(drain, "loss_count", api_u64(drain, "at_risk", 0));
+    *announced = api_u64(drain, "loss_count", 0);
     if (*announced > 0)
         fprintf(stderr,
                 "While %s is an online member, `firn cluster drain %s` copies "
@@ -359,7 +336,7 @@ void drain_report_removal(const json_t *loss, const char *name,
 
     term_clean(name, clean, sizeof clean);
     if (api_u64(loss, "loss_count", 0) > announced)
-        (void)print_loss(NULL, loss, NULL, clean);
+        (void)print_loss(loss, clean);
 }
 
 enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
@@ -377,8 +354,7 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
     if (e != ERR_OK || member == NULL)
         return e;
     name_member(member, name, sizeof name);
-    question =
-        warn_about_loss(c, drain, api_str(member, "id"), name, announced);
+    question = warn_about_loss(drain, name, announced);
     if (question == NULL || !is_interactive(o) || cluster_confirm(question))
         return ERR_OK;
     err_set(em, "%s is still a member of the cluster.", name);
@@ -416,13 +392,12 @@ static bool warn_about_voters(const json_t *cluster, const json_t *member,
 
 /* A consumer still serves its files, so the members copy them after the demotion. Returns true after
  * a warning. */
-static bool note_copying(struct cli *c, const json_t *drain, const char *id,
-                         const char *name)
+static bool note_copying(struct cli *c, const json_t *drain, const char *name)
 {
     char heading[160 + SHELL_WORD_SIZE];
 
     if (api_u64(drain, "at_risk", 0) > 0 ||
-        has_last_configs(c, drain, id, NULL))
+        api_u64(drain, "configurations_at_risk", 0) > 0)
         cli_note(c,
                  "Some images or configurations are only on %s. Keep it "
                  "running until the other members have copied them.",
@@ -456,13 +431,13 @@ enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
     name_member(member, name, sizeof name);
     has_warned = warn_about_voters(cluster, member, name);
     if (!has_state(member, "offline")) {
-        has_warned |= note_copying(c, drain, id, name);
+        has_warned |= note_copying(c, drain, name);
     } else {
         fprintf(stderr,
                 "Warning: %s is offline. Its changes that have not reached "
                 "another member will stay on that node.\n",
                 name);
-        (void)warn_about_loss(c, drain, id, name, &(uint64_t){0});
+        (void)warn_about_loss(drain, name, &(uint64_t){0});
         has_warned = true;
     }
     if (!has_warned || !is_interactive(o) || cluster_confirm("Continue?"))
@@ -533,7 +508,7 @@ static enum err show_status(struct cli *c, const char *name,
     else
         printf(" is draining, with %s left to copy.\n", remaining);
     print_remaining(stdout, drain);
-    (void)print_configs(stdout, drain, DRAIN_UNCOPIED_CONFIGS);
+    (void)print_configs(stdout, drain, UNCOPIED_CONFIGS);
     (void)print_other_losses(stdout, drain,
                              "No other member has these items:", true);
     return ERR_OK;
@@ -551,13 +526,6 @@ static uint64_t sum_progress(const json_t *drain)
            api_u64(drain, "loss_count", 0) + api_u64(drain, "remaining", 0);
 }
 
-/* A node before 0.5.0 does not report the progress of an image. */
-static bool may_be_stalled(const json_t *drain)
-{
-    return json_object_get(drain, "copied_bytes") != NULL ||
-           api_u64(drain, "remaining", 0) == 0;
-}
-
 /* Poll until the drain is done, blocked, undone or stalled. `*drain` is the latest response. */
 static enum err poll_drain(struct cli *c, const char *name, const char *id,
                            json_t **drain, struct errmsg *em)
@@ -565,13 +533,12 @@ static enum err poll_drain(struct cli *c, const char *name, const char *id,
     char shown[128] = "", remaining[128];
     uint64_t progress_ms = clock_mono_ms();
     struct watch w = {
-        .c = c, .limit = WATCH_FIRST_ERROR, .interval_ms = DRAIN_POLL_MS};
+        .c = c, .limit = WATCH_FIRST_ERROR, .interval_ms = POLL_MS};
     unsigned blocked = 0;
     enum err e = ERR_OK;
 
     while (is_running(*drain) && blocked < BLOCKED_POLLS &&
-           clock_mono_ms() - progress_ms <
-               (uint64_t)DRAIN_STALLED_POLLS * DRAIN_POLL_MS) {
+           clock_mono_ms() - progress_ms < STALLED_MS) {
         uint64_t progress = sum_progress(*drain);
         json_t *latest = NULL;
 
@@ -589,7 +556,7 @@ static enum err poll_drain(struct cli *c, const char *name, const char *id,
         json_decref(*drain);
         *drain = latest;
         blocked = has_state(*drain, "blocked") ? blocked + 1 : 0;
-        if (sum_progress(*drain) != progress || !may_be_stalled(*drain))
+        if (sum_progress(*drain) != progress)
             progress_ms = clock_mono_ms();
     }
     if (e == ERR_CANCELLED)
@@ -612,7 +579,7 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
         err_set(em, "The drain of %.64s was undone.", name);
         return ERR_CANCELLED;
     }
-    (void)print_configs(stderr, drain, DRAIN_UNCOPIED_CONFIGS);
+    (void)print_configs(stderr, drain, UNCOPIED_CONFIGS);
     if (has_images)
         fputs(is_blocked ? "These images cannot be copied:\n"
                          : "These images were not copied:\n",
@@ -621,7 +588,7 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
     has_others = print_other_losses(stderr, drain,
                                     "These items were not copied:", true) > 0;
     if (!has_images && !has_others)
-        return drain_fail_for_configs(name, em);
+        return fail_for_configs(name, em);
     err_set(em,
             "The drain of %.64s %s.\nIt resumes by itself when %s. To end it, "
             "run `firn cluster drain %s --undo`.",
@@ -642,11 +609,9 @@ static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
 {
     enum err e = poll_drain(c, name, id, drain, em);
 
-    if (e != ERR_OK || !has_state(*drain, "done"))
-        return e != ERR_OK ? e : explain_unfinished(name, *drain, em);
-    return json_object_get(*drain, "configurations") == NULL
-               ? legacy_wait_for_configs(c, name, id, em)
-               : ERR_OK;
+    return e != ERR_OK || has_state(*drain, "done")
+               ? e
+               : explain_unfinished(name, *drain, em);
 }
 
 static enum err finish_drain(struct cli *c, const char *name, const char *id,
@@ -671,22 +636,10 @@ static enum err finish_drain(struct cli *c, const char *name, const char *id,
 enum err drain_before_removal(struct cli *c, const char *name, const char *id,
                               struct errmsg *em)
 {
-    json_t *drain = NULL;
-    enum err e = call_drain(c, "GET", id, &drain, em);
+    json_auto_t *drain = NULL;
+    enum err e = call_drain(c, "PUT", id, &drain, em);
 
-    if (e == ERR_OK && json_object_get(drain, "safe") == NULL) {
-        err_set(em, "The node runs an older release, which cannot confirm a "
-                    "drain.\nRun the command on an upgraded member.");
-        e = ERR_UNSUPPORTED;
-    }
-    json_decref(drain);
-    drain = NULL;
-    if (e == ERR_OK)
-        e = call_drain(c, "PUT", id, &drain, em);
-    if (e == ERR_OK)
-        e = wait_for_drain(c, name, id, &drain, em);
-    json_decref(drain);
-    return e;
+    return e == ERR_OK ? wait_for_drain(c, name, id, &drain, em) : e;
 }
 
 static bool is_consumer(const json_t *members, const char *id)

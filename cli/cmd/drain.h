@@ -1,4 +1,4 @@
-/* What cluster.c, drain.c and legacy.c share.
+/* What cluster.c and drain.c share.
  *
  * Thread: main. */
 #pragma once
@@ -21,22 +21,13 @@ ERR_RESULT enum err cluster_find_member(const json_t *members, const char *text,
 
 /* ---- drain.c ---- */
 
-#define DRAIN_POLL_MS 500
-/* The longest wait without progress. */
-#define DRAIN_STALLED_POLLS 240
-#define DRAIN_UNCOPIED_CONFIGS                                                 \
-    "No other member has copied these configurations:"
-
-/* Explain that configurations keep the drain of `name` from finishing. Returns ERR_CONFLICT. */
-ERR_RESULT enum err drain_fail_for_configs(const char *name, struct errmsg *em);
-
 cmd_fn cmd_cluster_drain;
 extern const struct opt drain_options[];
 
 /* Name, on standard error, what the cluster would lose with the member `id`, or with the node
  * itself if `id` is NULL, and set `*announced` to the number of those items. On a terminal without
- * --yes, ask for confirmation, and return ERR_CANCELLED if it is refused. Failed requests are ignored,
- * because an older node lacks the route, and the removal itself reports any other error. */
+ * --yes, ask for confirmation, and return ERR_CANCELLED if it is refused. If the node cannot
+ * assess the loss, only a warning is printed. */
 ERR_RESULT enum err drain_confirm_loss(struct cli *c, const struct opts *o,
                                        const char *id, uint64_t *announced,
                                        struct errmsg *em);

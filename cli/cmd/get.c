@@ -23,7 +23,6 @@
 #include "base/text.h"
 #include "cli/client/device.h"
 #include "cli/client/download.h"
-#include "cli/client/legacy.h"
 #include "cli/client/outfile.h"
 #include "cli/client/pool.h"
 #include "cli/client/resolve.h"
@@ -118,26 +117,16 @@ enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
     return e;
 }
 
-/* A node of 0.3.0 refuses the fields `name` and `automatic_base`, so a refused request is repeated
- * without them. Such a node searches no base for shifted data. */
 static enum err post_transfer(struct cli *c, json_t *rq,
                               const struct fetch_params *f, json_t **out,
                               struct errmsg *em)
 {
-    bool has_name = f->name != NULL &&
-                    json_object_set_new(rq, "name", json_string(f->name)) == 0;
-
+    /* A name that is not UTF-8 is omitted. */
+    if (f->name != NULL)
+        (void)json_object_set_new(rq, "name", json_string(f->name));
     if (f->is_base_automatic &&
         json_object_set_new(rq, "automatic_base", json_true()) != 0)
         return ERR_NOMEM;
-    if (has_name || f->is_base_automatic) {
-        enum err e = api_start_transfer(c, rq, f->is_continued, out, em);
-
-        if (!legacy_lacks_parameter(c, e, em))
-            return e;
-        json_object_del(rq, "name");
-        json_object_del(rq, "automatic_base");
-    }
     return api_start_transfer(c, rq, f->is_continued, out, em);
 }
 

@@ -117,7 +117,6 @@ static enum err add_headers(const struct opts *o, const char *url, json_t *body,
     json_t *headers;
     enum err e = ERR_OK;
 
-    /* Version 0.3.0 refuses the field. */
     if (!opts_has(o, "header") && !opts_has(o, "authfile"))
         return ERR_OK;
     headers = json_object();
@@ -184,11 +183,6 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
         e = fetch_add_scheduling(o, body, em);
     if (e == ERR_OK)
         e = api_call(c, "POST", path, body, transfer, em);
-    if (e == ERR_NOT_FOUND && strcmp(c->problem, "route_not_found") == 0) {
-        err_set(em, "the node runs a version of Firn that cannot import from a "
-                    "URL; upgrade the node, or download the file and add it");
-        e = ERR_REFUSED;
-    }
     return e;
 }
 

@@ -294,7 +294,6 @@ static enum err show_schedule(const struct cli *c, const json_t *items)
 
 /* ---- firn schedule: an entry ---- */
 
-/* An entry is sent in the one form that every released node accepts. */
 static enum err take_days(const struct opts *o, json_t *entry,
                           struct errmsg *em)
 {

@@ -19,12 +19,7 @@
 
 bool nodes_is_offline(const json_t *member)
 {
-    const char *state = api_str(member, "state");
-
-    if (*state != '\0')
-        return strcmp(state, "offline") == 0;
-    return json_is_false(json_object_get(member, "connected")) &&
-           !api_flag(member, "self");
+    return strcmp(api_str(member, "state"), "offline") == 0;
 }
 
 const char *nodes_role(const json_t *member)
@@ -47,8 +42,6 @@ void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
     uint64_t seen_ms, now_ms = clock_wall_ms();
     char age[HUMAN_SIZE];
 
-    if (*state == '\0')
-        state = nodes_is_offline(member) ? "no contact" : "online";
     if (api_flag(member, "state_unknown"))
         state = "unknown";
     if (!when_parse(api_str(member, "last_seen"), &seen_ms)) {

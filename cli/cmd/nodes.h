@@ -6,8 +6,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* `member` is an item of GET /nodes, or one of the members in GET /cluster. Older nodes report
- * only whether they are connected to the member. */
+/* `member` is an item of GET /nodes, or one of the members in GET /cluster. */
 bool nodes_is_offline(const json_t *member);
 
 /* "online", "draining" or "offline, last seen 3 min ago". The text is shorter on a narrow

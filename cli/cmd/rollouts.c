@@ -21,20 +21,6 @@
 #define NOTE_MAX_MS 10000
 #define NAMED_MAX 3
 
-enum err rollout_call(struct cli *c, const char *method, struct path *path,
-                      const json_t *body, json_t **out, struct errmsg *em)
-{
-    enum err e = api_call(c, method, path_text(path), body, out, em);
-
-    if (e == ERR_OK || strcmp(c->problem, "route_not_found") != 0)
-        return e;
-    err_set(em,
-            "The node runs an older version of Firn, which has no rollouts. "
-            "Upgrade that node.");
-    c->problem[0] = '\0';
-    return ERR_REFUSED;
-}
-
 /* ---- printing ---- */
 
 static bool has(const json_t *v, const char *field, const char *value)
@@ -320,7 +306,7 @@ static enum err poll_rollout(struct cli *c, struct path *path,
         json_t *rollout = NULL;
         uint64_t now;
 
-        e = rollout_call(c, "GET", path, NULL, &rollout, em);
+        e = api_call(c, "GET", path_text(path), NULL, &rollout, em);
         now = clock_mono_ms();
         /* The default timeout leaves time for any number of stages. */
         if (e == ERR_OK && *last == NULL && !w->has_timeout)
@@ -403,7 +389,6 @@ enum err rollout_wait(struct cli *c, const struct path *path,
         err_set(em, "%s\n--allow-offline does not wait for offline targets.",
                 em->text);
     if (count(rollout, "done") > 0 &&
-        json_object_get(rollout, "tolerated") != NULL &&
         count(rollout, "offline") + count(rollout, "failed") > 0 &&
         !api_flag(rollout, "staged"))
         err_set(em,

@@ -14,11 +14,6 @@
     {"tolerate", 0, "N", OPT_NOTHING,                                          \
      "finish without up to N or N% of the hosts"}
 
-/* As api_call(), but explains that a node is too old for rollouts. */
-ERR_RESULT enum err rollout_call(struct cli *c, const char *method,
-                                 struct path *path, const json_t *body,
-                                 json_t **out, struct errmsg *em);
-
 /* Print the field `warnings`. `rollout` may be NULL. */
 void rollout_print_warnings(const json_t *rollout);
 /* Print the targets, and then the summary. */

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/labels.h"
-#include "cli/cmd/legacy.h"
 #include "cli/util/table.h"
 
 #define SHARED_PATH "/api/v1/cluster/settings"
@@ -155,30 +154,8 @@ static enum err send_changes(struct cli *c, const char *label, json_t *values,
 {
     json_auto_t *body =
         json_pack("{s:s?, s:O}", "label", label, "values", values);
-    enum err e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
 
-    if (e == ERR_INVALID && legacy_make_plain(c, values))
-        e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
-    return e;
-}
-
-/* An older node stores a label with its spaces, so a removal names both forms. */
-static enum err send_trimmed(struct cli *c, const char *label, json_t *values,
-                             bool is_removed, json_t **answer,
-                             struct errmsg *em)
-{
-    char *trimmed = strdup(label);
-    enum err e = ERR_OK;
-
-    if (trimmed == NULL)
-        return ERR_NOMEM;
-    label_trim(trimmed);
-    if (is_removed && strcmp(label, trimmed) != 0)
-        e = send_changes(c, label, values, NULL, em);
-    if (e == ERR_OK)
-        e = send_changes(c, trimmed, values, answer, em);
-    free(trimmed);
-    return e;
+    return api_call(c, "PATCH", SHARED_PATH, body, answer, em);
 }
 
 /* Each node combines the values with its own settings, so a conflict appears only after the
@@ -192,22 +169,6 @@ static void note_trouble(struct cli *c)
                  "warning: the change is stored, but this node cannot apply "
                  "every shared setting: %s",
                  api_str(v, "trouble"));
-}
-
-/* The finding networks_ignored appears only after the node has applied the value. */
-static void note_ignored_networks(struct cli *c)
-{
-    json_auto_t *v = api_hint(c, "/api/v1/findings");
-    const json_t *finding;
-    size_t i;
-
-    json_array_foreach(json_object_get(v, "items"), i, finding)
-    {
-        if (strcmp(api_str(finding, "code"), "members_outdated") == 0)
-            cli_note(c,
-                     "warning: %s; versions before 0.6.0 ignore p2p.networks",
-                     api_str(finding, "text"));
-    }
 }
 
 /* The values are keys of the cluster, which neither a consumer nor a forwarded request may write.
@@ -286,9 +247,7 @@ static enum err change_settings(struct cli *c, const struct opts *o,
     if (e == ERR_OK && is_removed && opts_has(o, "label"))
         warn_of_absent(c, opts_value(o, "label"), values);
     if (e == ERR_OK)
-        e = json_is_null(label) ? send_changes(c, NULL, values, &answer, em)
-                                : send_trimmed(c, json_string_value(label),
-                                               values, is_removed, &answer, em);
+        e = send_changes(c, json_string_value(label), values, &answer, em);
     if (e != ERR_OK && label != NULL)
         advise_after_refusal(
             c, opts_has(o, "label") ? NULL : json_string_value(label), em);
@@ -298,9 +257,6 @@ static enum err change_settings(struct cli *c, const struct opts *o,
         labels_warn_unmatched_one(c, opts_value(o, "label"));
     if (e == ERR_OK)
         note_trouble(c);
-    if (e == ERR_OK && !is_removed &&
-        json_object_get(values, "p2p.networks") != NULL)
-        note_ignored_networks(c);
     return cli_result(e, em, "config %s", is_removed ? "rm" : "set");
 }
 

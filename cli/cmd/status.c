@@ -7,12 +7,10 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
-#include "cli/client/legacy.h"
 #include "cli/client/listeners.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/files/files.h"
-#include "cli/cmd/legacy.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
 #include "cli/cmd/verdict.h"
@@ -32,7 +30,7 @@ static void print_verdict(const char *name, const json_t *verdict)
     verdict_print_problems(verdict);
 }
 
-/* The first line in a pipe, and for a node without a verdict. */
+/* The first line in a pipe. */
 static void print_components(const char *name, const json_t *problems)
 {
     size_t len = json_array_size(problems), i;
@@ -64,19 +62,12 @@ struct activity {
 static enum err on_transfer(const json_t *v, void *arg)
 {
     struct activity *a = arg;
-    struct transfer_view t;
 
-    transfer_read(v, &t);
-    a->waiting += strcmp(t.state, "queued") == 0;
-    a->paused += strcmp(t.state, "paused") == 0;
-    if (strcmp(t.state, "running") != 0)
-        return ERR_OK;
     if (a->running_len++ < SHOWN_MAX)
         json_array_append(a->running, (json_t *)(uintptr_t)v);
     return ERR_OK;
 }
 
-/* A node before 0.8.0 reports no counts, so all its transfers must be listed. */
 static enum err read_activity(struct cli *c, const json_t *stats,
                               struct activity *a, struct errmsg *em)
 {
@@ -84,11 +75,9 @@ static enum err read_activity(struct cli *c, const json_t *stats,
     path_auto_t p = {0};
 
     path_start(&p, "/api/v1/transfers");
-    if (counts != NULL) {
-        a->waiting = api_u64(counts, "queued", 0);
-        a->paused = api_u64(counts, "paused", 0);
-        path_query(&p, "state", "running");
-    }
+    path_query(&p, "state", "running");
+    a->waiting = api_u64(counts, "queued", 0);
+    a->paused = api_u64(counts, "paused", 0);
     return pages_walk(c, &p, on_transfer, a, em);
 }
 
@@ -199,12 +188,11 @@ static enum err find_dashboard(struct cli *c, json_t *node, char **out)
 
 struct status {
     json_t *node, *problems, *storage, *stats;
-    json_t *
-        files; /* GET /files; only for a terminal, and NULL from an older node */
+    json_t *files; /* GET /files; only for a terminal */
     json_t *cache; /* GET /cache; as `files`, and for --json */
     json_t
         *rollout; /* a shortage that nodes are fetching; only for a terminal */
-    json_t *findings; /* GET /findings; NULL from an older node */
+    json_t *findings; /* GET /findings */
     json_t *members;  /* GET /nodes; NULL without a member list */
     struct activity activity;
     char *dashboard; /* its URL, or NULL; only for a terminal */
@@ -224,12 +212,7 @@ static enum err read_problems(struct cli *c, struct status *s,
     if (is_tty)
         snprintf(path, sizeof path, "/api/v1/findings?time=%" PRIu64,
                  clock_wall_ms());
-    e = api_call(c, "GET", path, NULL, &s->findings, em);
-    if (legacy_lacks_route(c)) {
-        *em = (struct errmsg){0};
-        return legacy_read_problems(c, s->node, &s->problems,
-                                    is_tty ? &s->rollout : NULL, em);
-    }
+    e = verdict_read_findings(c, path, &s->findings, em);
     if (e != ERR_OK)
         return e;
     s->problems = json_array();
@@ -246,26 +229,6 @@ static enum err read_problems(struct cli *c, struct status *s,
                                             api_flag(f, "ready")));
     }
     return ERR_OK;
-}
-
-/* Prints the problems that the first line omits, for a node without a verdict. */
-static void print_findings(const json_t *findings)
-{
-    size_t i, shown = 0;
-    const json_t *f;
-
-    json_array_foreach(json_object_get(findings, "items"), i, f)
-    {
-        if (*api_str(f, "component") != '\0' ||
-            strcmp(api_str(f, "severity"), "notice") == 0 ||
-            shown++ >= SHOWN_MAX)
-            continue;
-        printf("%-11s", shown == 1 ? "problems" : "");
-        term_line(stdout, api_str(f, "text"));
-    }
-    if (shown > SHOWN_MAX)
-        printf("           and %zu more; see `firn doctor`\n",
-               shown - SHOWN_MAX);
 }
 
 /* The lines in a pipe are fixed, and the first one covers only the components of /readyz. */
@@ -310,7 +273,7 @@ static enum err read_problems_and_storage(struct cli *c, struct status *s,
         e = read_problems(c, s, em);
         if (e != ERR_OK || waits_for_disk(s->findings))
             return e;
-        if (attempt == SHORT_ATTEMPTS || s->findings == NULL)
+        if (attempt == SHORT_ATTEMPTS)
             return api_call(c, "GET", rq.path, NULL, &s->storage, em);
         rq.deadline_ms = clock_mono_ms() + SHORT_MS;
         e = http_send(c->http, &rq, &reply, em);
@@ -387,12 +350,10 @@ static void print_storage(const json_t *storage)
     uint64_t for_vms =
         api_u64(in_use, "cache", 0) + api_u64(in_use, "partial", 0);
     uint64_t unfinished = api_u64(uploads, "count", 0);
-    /* An older node stores no holes, and reports only the content bytes. */
-    uint64_t cache = api_u64(cached, "allocated", api_u64(cached, "bytes", 0));
+    uint64_t cache = api_u64(cached, "allocated", 0);
     char used[HUMAN_SIZE], free_bytes[HUMAN_SIZE], text[HUMAN_SIZE];
 
-    human_size(api_u64(storage, "allocated", api_u64(storage, "used", 0)),
-               used);
+    human_size(api_u64(storage, "allocated", 0), used);
     human_size(api_u64(storage, "free", 0), free_bytes);
     printf("storage    %s used, %s free\n", used, free_bytes);
     cache = sub_or_zero(cache, api_u64(in_use, "cache", 0));
@@ -463,44 +424,6 @@ static enum err print_json(const struct status *s)
     return e;
 }
 
-/* Prints one line for each reason why the feature level cannot rise. */
-static void print_feature_level(const json_t *level)
-{
-    static const struct {
-        const char *reason, *level, *text;
-    } texts[] = {
-        {"older_version", "supported",
-         "is held back by an older version of Firn on"},
-        {"setting", "supported",
-         "is held back by cluster.max_feature_level on"},
-        {"offline", "supported", "is held back by offline members:"},
-        {"unsupported", "current",
-         "is in use; these members have no keys until they are upgraded:"}};
-    const json_t *member;
-    size_t i;
-
-    for (size_t k = 0; k < sizeof texts / sizeof *texts; k++) {
-        bool has_line = false;
-
-        json_array_foreach(json_object_get(level, "held_back_by"), i, member)
-        {
-            const char *name = api_str(member, "name");
-
-            if (strcmp(api_str(member, "reason"), texts[k].reason) != 0)
-                continue;
-            if (has_line)
-                fputs(", ", stdout);
-            else
-                printf("           feature level %" PRIu64 " %s ",
-                       api_u64(level, texts[k].level, 0), texts[k].text);
-            term_put(stdout, *name != '\0' ? name : api_str(member, "id"));
-            has_line = true;
-        }
-        if (has_line)
-            putchar('\n');
-    }
-}
-
 static void print_cluster(const json_t *cluster)
 {
     const char *state = api_str(cluster, "state");
@@ -524,7 +447,6 @@ static void print_cluster(const json_t *cluster)
             fputs("           warning: ", stdout);
             term_line(stdout, api_str(cluster, "split"));
         }
-        print_feature_level(json_object_get(cluster, "feature_level"));
     }
 }
 
@@ -543,8 +465,6 @@ static enum err print_status(const struct cli *c, const struct status *s)
         return ERR_OK;
     if (!term_is_tty(stdout))
         warn_of_full_disk(s->findings);
-    else if (verdict == NULL)
-        print_findings(s->findings);
     if (s->dashboard != NULL) {
         fputs("dashboard  ", stdout);
         term_line(stdout, s->dashboard);
@@ -574,7 +494,7 @@ static enum err print_status(const struct cli *c, const struct status *s)
 
 #define STATE_DOC "node-state"
 #define STATE_MAX 65536
-/* Used only if the node does not report the state of the others. */
+/* Used only if the request for the states has failed. */
 #define SILENT_MS (UINT64_C(3) * 60 * 1000)
 
 static const struct table_column columns[] = {
@@ -589,7 +509,7 @@ struct machines {
     struct cli *c;
     struct table table;
     bool is_tty;
-    /* The nodes by id, each with `state`. NULL: the node does not report states. */
+    /* The nodes by id, each with `state`. NULL: the request has failed. */
     json_t *states;
     bool has_list; /* `states` contains all members, also the offline ones */
 };
@@ -599,8 +519,6 @@ static void read_member_states(struct machines *m, json_t *members)
     json_t *member;
     size_t i;
 
-    if (json_object_get(json_array_get(members, 0), "state") == NULL)
-        return;
     m->states = json_object();
     m->has_list = true;
     json_array_foreach(members, i, member)

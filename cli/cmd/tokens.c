@@ -8,7 +8,6 @@
 #include "cli/cmd/access/credentials.h"
 #include "cli/cmd/access/login.h"
 #include "cli/cmd/cmd.h"
-#include "cli/cmd/legacy.h"
 #include "cli/util/table.h"
 #include "crypto/token_proof.h"
 
@@ -64,9 +63,9 @@ enum err login_read(const char *text, bool is_private, struct http_login *out,
 enum err login_check_blobs(struct cli *c, bool *lacks_scope, struct errmsg *em)
 {
     json_auto_t *session = NULL;
-    enum err e = api_find(
-        c, "/api/v1/session",
-        API_ABSENT(API_UNSUPPORTED, "node_refused", "only_here"), &session, em);
+    enum err e =
+        api_find(c, "/api/v1/session", API_ABSENT("node_refused", "only_here"),
+                 &session, em);
 
     *lacks_scope =
         session != NULL && !api_contains(session, "scopes", "blobs:read");
@@ -98,8 +97,7 @@ static json_t *scopes_of(const struct opts *o)
     return split_list(list);
 }
 
-enum err login_add_rules(struct cli *c, json_t *body, const char *list,
-                         struct errmsg *em)
+enum err login_add_rules(json_t *body, const char *list, struct errmsg *em)
 {
     if (list == NULL)
         return ERR_OK;
@@ -111,7 +109,7 @@ enum err login_add_rules(struct cli *c, json_t *body, const char *list,
         return ERR_INVALID;
     }
     return json_object_set_new(body, "rules", split_list(list)) == 0
-               ? legacy_check_rules(c, em)
+               ? ERR_OK
                : ERR_NOMEM;
 }
 
@@ -149,7 +147,7 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
         json_object_set_new(body, "cluster", json_true());
         http_prefer_socket(c->http);
     }
-    e = login_add_rules(c, body, opts_value(o, "rule"), em);
+    e = login_add_rules(body, opts_value(o, "rule"), em);
     if (e == ERR_OK)
         e = api_call(c, "POST", TOKENS_PATH, body, &token, em);
     cluster_logins_warn(token);

@@ -7,7 +7,6 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/minmax.h"
-#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/client/summary.h"
 #include "cli/client/watch.h"
@@ -97,7 +96,7 @@ void transfer_read(const json_t *v, struct transfer_view *out)
     if (out->import != NULL && out->hash[strspn(out->hash, "0")] == '\0')
         out->hash = "";
     read_id(v, out->id, sizeof out->id);
-    out->is_relay_only = legacy_flag(error, "relay_only");
+    out->is_relay_only = api_flag(error, "relay_only");
     if (json_is_object(error))
         out->error = api_str(error, "detail");
 }
@@ -218,7 +217,7 @@ static const char *describe_source(const json_t *source)
 
 /* Names the first source, which is the sender of a ticket. Returns false if the
  * node's own message is more useful: the transfer failed for a local reason, or
- * an older node explains that it does not use iroh relays. */
+ * another source needs an iroh relay. */
 static bool explain_sources(struct cli *c, const struct transfer_view *t,
                             struct errmsg *em)
 {

@@ -27,7 +27,7 @@ struct transfer_view {
     uint64_t done;              /* verified bytes held */
     uint64_t files, files_done; /* of a folder; 0: unknown */
     uint64_t copied; /* part of `done` copied from an older version */
-    uint64_t wire;   /* bytes received from peers; 0 from an older node */
+    uint64_t wire;   /* bytes received from peers */
     uint64_t zeros, compression; /* bytes that each of them saved */
     uint64_t left_s;             /* the node's estimate; UINT64_MAX: none */
     uint64_t rate;               /* current bytes per second */
@@ -54,7 +54,7 @@ void transfer_estimate_size(struct transfer_view *t, uint64_t expected);
 void transfer_unsized_text(const struct transfer_view *t,
                            char out[static TRANSFER_UNSIZED_SIZE]);
 
-/* Estimate the remaining time. An older node reports none, so the current rate is
+/* Estimate the remaining time. If the node reports none, the current rate is
  * used. Returns false if no estimate is possible. */
 bool transfer_left(const struct transfer_view *t, uint64_t *out_s);
 

@@ -7,11 +7,32 @@
 
 enum { PROBLEMS_MAX = 8 };
 
+static bool is_for_terminal(const struct cli *c)
+{
+    return term_is_tty(stdout) && !c->json;
+}
+
 const json_t *verdict_for_terminal(const struct cli *c, const json_t *findings)
 {
-    return term_is_tty(stdout) && !c->json
-               ? json_object_get(findings, "verdict")
-               : NULL;
+    return is_for_terminal(c) ? json_object_get(findings, "verdict") : NULL;
+}
+
+enum err verdict_read_findings(struct cli *c, const char *path, json_t **out,
+                               struct errmsg *em)
+{
+    json_auto_t *v = NULL;
+    enum err e = api_call(c, "GET", path, NULL, &v, em);
+
+    if (e != ERR_OK)
+        return e;
+    /* A missing list must not pass for a healthy node. */
+    if (!json_is_array(json_object_get(v, "items")) ||
+        (is_for_terminal(c) && verdict_for_terminal(c, v) == NULL)) {
+        err_set(em, "The node sent an incomplete list of its findings.");
+        return ERR_PROTO;
+    }
+    *out = json_incref(v);
+    return ERR_OK;
 }
 
 bool verdict_is_healthy(const json_t *verdict)

@@ -5,8 +5,13 @@
 
 #include "cli/cmd/cmd.h"
 
-/* Returns the borrowed verdict of a response of GET /findings. Returns NULL if the node is too old to
- * send one, or if the output is for a program, whose lines are fixed. */
+/* GET /findings, with the query in `path`. The caller releases `*out`. The errors are those of
+ * api_call(), and ERR_PROTO if the response lacks a part that the output needs. */
+ERR_RESULT enum err verdict_read_findings(struct cli *c, const char *path,
+                                          json_t **out, struct errmsg *em);
+
+/* Returns the borrowed verdict of such a response. Returns NULL if the output is for a program,
+ * whose lines are fixed. */
 const json_t *verdict_for_terminal(const struct cli *c, const json_t *findings);
 
 bool verdict_is_healthy(const json_t *verdict);

@@ -26,7 +26,7 @@ struct verdict {
  * {"ok":false}, because the check itself succeeded. */
 static struct verdict read_verdict(const json_t *v)
 {
-    return (struct verdict){.is_ok = !json_is_false(json_object_get(v, "ok")),
+    return (struct verdict){.is_ok = api_flag(v, "ok"),
                             .checked = api_u64(v, "checked_bytes", 0),
                             .bad = api_u64(v, "bad_bytes", 0),
                             .missing = api_u64(v, "missing_bytes", 0)};

@@ -21,9 +21,8 @@ struct cli {
     bool quiet;        /* --quiet: only names, no notes, no progress bars */
     bool verbose;      /* --verbose */
     char problem[PROBLEM_CODE_SIZE]; /* code of the latest api_call(), or "" */
-    bool lacks_parameter; /* that problem is an unknown field or parameter */
-    bool is_foreign_404;  /* a proxy has responded to that call with 404 */
-    const char *node;     /* --node, or NULL */
+    bool is_foreign_404; /* a proxy has responded to that call with 404 */
+    const char *node;    /* --node, or NULL */
     int exit_code; /* of a failed command, if exit_from_err() does not fit; else 0 */
 };
 
@@ -46,8 +45,8 @@ void cli_note(const struct cli *c, const char *fmt, ...)
 void cli_note_relay(const struct cli *c, const char *what, const char *url);
 
 /* A note on who can download with the ticket in `response`, until when, and how to revoke the
- * share of `id`. Older nodes report none of this, and nothing is printed. Call it before the
- * ticket is printed: words after a pasted ticket are taken as its continuation. */
+ * share of `id`. Call it before the ticket is printed: words after a pasted ticket are taken as its
+ * continuation. */
 void cli_note_share(const struct cli *c, const json_t *response,
                     const char *id);
 

@@ -42,7 +42,7 @@ ERR_RESULT enum err secret_read_line(const char *prompt,
                                      char out[static PASSWORD_SIZE],
                                      bool *had_mark, struct errmsg *em);
 
-/* Put the removed mark back, for a second attempt. minisign and Firn 0.4.0 make it a part of the password. */
+/* Put the removed mark back, for a second attempt. minisign makes it a part of the password. */
 void secret_restore_mark(char password[static PASSWORD_SIZE]);
 
 /* Explain in `em` that a password is missing. Returns ERR_INVALID. */

@@ -12,8 +12,5 @@
  * Returns false for any other string, and for a time before 1970. */
 bool when_parse(const char *text, uint64_t *out_ms);
 
-/* The same of an HTTP date, "Fri, 20 Nov 2026 10:11:12 GMT". */
-bool when_parse_http(const char *text, uint64_t *out_ms);
-
 /* The time since `text`, as human_duration(); "-" when `text` is no time. */
 void when_ago(const char *text, char out[static HUMAN_SIZE]);

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "cli/client/legacy.h"
 #include "cli/util/table.h"
 
 #define NAMES_MAX 8 /* in a warning */
@@ -14,13 +13,7 @@ static const json_t *get_field(const json_t *reply, const char *field)
 
 enum err cluster_logins_get(struct cli *c, json_t **out, struct errmsg *em)
 {
-    enum err e =
-        api_call(c, "GET", "/api/v1/remote?cluster=true", NULL, out, em);
-
-    if (!legacy_lacks_route(c) && !legacy_lacks_parameter(c, e, em))
-        return e;
-    err_set(em, "The node is too old for --cluster. Upgrade all members.");
-    return ERR_UNSUPPORTED;
+    return api_call(c, "GET", "/api/v1/remote?cluster=true", NULL, out, em);
 }
 
 bool cluster_logins_have(const json_t *reply, const char *field)

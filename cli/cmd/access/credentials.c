@@ -4,7 +4,6 @@
 
 #include "base/shell.h"
 #include "cli/client/doubt.h"
-#include "cli/client/legacy.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/table.h"
 
@@ -16,14 +15,7 @@
 
 enum err credentials_get(struct cli *c, json_t **out, struct errmsg *em)
 {
-    enum err e = api_call(c, "GET", CREDENTIALS_PATH, NULL, out, em);
-
-    if (e == ERR_OK || !legacy_lacks_route(c))
-        return e;
-    err_set(
-        em,
-        "The node is too old for this command. Upgrade it to 0.7.0 or later.");
-    return ERR_UNSUPPORTED;
+    return api_call(c, "GET", CREDENTIALS_PATH, NULL, out, em);
 }
 
 static bool has_value(const json_t *item, const char *field, const char *value)

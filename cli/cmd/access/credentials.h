@@ -1,5 +1,5 @@
 /* The parts of `firn token` and `firn user rm` that cover the tokens and invitations of all nodes.
- * Errors are as for api_call(), or ERR_UNSUPPORTED if the node is too old.
+ * Errors are as for api_call().
  *
  * Thread: main. */
 #pragma once

@@ -92,7 +92,7 @@ enum err password_set(struct cli *c, const char *user, const char *role,
         json_object_set_new(body, "role", json_string(role));
     if (cluster_reply != NULL)
         json_object_set_new(body, "cluster", json_true());
-    e = login_add_rules(c, body, rules, em);
+    e = login_add_rules(body, rules, em);
     if (e == ERR_OK)
         e = thing_call(c, &t, body, cluster_reply, em);
     return e;
@@ -228,23 +228,15 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
 {
     const char *user = opts_value(o, "user");
     char password[PASSWORD_SIZE], prompt[80];
-    bool had_mark = false;
     enum err e;
 
     if (user == NULL)
         user = "admin";
     snprintf(prompt, sizeof prompt, "Password for %.40s: ", user);
-    e = secret_read_line(prompt, password, &had_mark, em);
+    e = secret_read_password(prompt, password, em);
     if (e != ERR_OK)
         return e;
-    if (*password == '\0')
-        return secret_refuse_empty(em);
     e = create_session(c, user, password, out, em);
-    if (had_mark && strcmp(c->problem, "login_failed") == 0) {
-        *em = (struct errmsg){0};
-        secret_restore_mark(password);
-        e = create_session(c, user, password, out, em);
-    }
     explicit_bzero(password, sizeof password);
     if (strcmp(c->problem, "login_failed") == 0)
         err_set(em, "Wrong password for %.64s.", user);

@@ -14,10 +14,10 @@ ERR_RESULT enum err password_set(struct cli *c, const char *user,
                                  const char *role, const char *rules,
                                  json_t **cluster_reply, struct errmsg *em);
 
-/* Set the field "rules" to the comma-separated `list`. NULL adds no field, because an older node
- * refuses it. ERR_INVALID, ERR_UNSUPPORTED (such a node), and the errors of api_call(). */
-ERR_RESULT enum err login_add_rules(struct cli *c, json_t *body,
-                                    const char *list, struct errmsg *em);
+/* Set the field "rules" to the comma-separated `list`. NULL adds no field.
+ * ERR_INVALID, ERR_NOMEM */
+ERR_RESULT enum err login_add_rules(json_t *body, const char *list,
+                                    struct errmsg *em);
 
 /* Does the node report that the login lacks blobs:read? Asking first keeps a refusal out of the
  * audit log. */

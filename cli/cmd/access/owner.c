@@ -264,9 +264,6 @@ static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
                           &has_password, em);
     if (e == ERR_OK && opts_has(o, "cluster"))
         return set_cluster_remote(c, true, listen, em);
-    /* An older node lacks the route, and must not be left with only a new password. */
-    if (e == ERR_OK)
-        e = api_call(c, "GET", REMOTE_PATH, NULL, NULL, em);
     if (e == ERR_OK && !has_password)
         e = password_set(c, "admin", NULL, NULL, NULL, em);
     if (e == ERR_OK) {

@@ -62,11 +62,8 @@ static bool is_settled(const struct follow_core *f)
            (f->health == FOLLOW_UP && f->healthy_ms >= f->content.settle_ms);
 }
 
-/* An older node does not say what a rollback has rejected, so all other content counts. */
 static bool is_rejected(const struct follow_offer *o, const struct hash *hash)
 {
-    if (!o->has_fallbacks)
-        return o->is_rollback && !hash_equal(hash, &o->revision.hash);
     for (size_t i = 0; i < o->fallbacks_len; i++)
         if (hash_equal(hash, &o->fallbacks[i]))
             return false;
@@ -357,8 +354,7 @@ static void end_read(struct follow_core *f, bool is_in_step)
 static bool voids_report(const struct follow_offer *a,
                          const struct follow_offer *b)
 {
-    return a->instance != b->instance || a->epoch != b->epoch ||
-           (a->sequence == 0) != (b->sequence == 0);
+    return a->instance != b->instance || a->epoch != b->epoch;
 }
 
 bool follow_on_offer(struct follow_core *f, const struct follow_offer *o,
@@ -657,22 +653,14 @@ static bool is_premature(const struct follow_core *f,
 static bool has_news(const struct follow_core *f, const struct follow_status *s)
 {
     const struct follow_status *old = &f->sent;
-    bool differs = f->needs_report || s->applied != old->applied ||
-                   s->cause != old->cause ||
-                   !is_same_revision(&s->failed, &old->failed);
 
-    if (f->offer.instance != 0)
-        return differs || s->attempt != old->attempt ||
-               s->health != old->health || s->is_on_trial != old->is_on_trial ||
-               !hash_equal(&s->hash, &old->hash) ||
-               (f->has_new_probe && f->offer.wants_heartbeat && is_watched(f));
-    /* An older node writes each report to the cluster, so it gets only outcomes and retractions. */
-    if (s->cause != FOLLOW_NO_CAUSE)
-        return differs || s->attempt != old->attempt;
-    if (!is_settled(f))
-        return old->applied > s->applied && s->applied > 0;
-    return differs && !wants_change(f) &&
-           (s->health == FOLLOW_UP || f->options.is_once);
+    return f->needs_report || s->applied != old->applied ||
+           s->cause != old->cause ||
+           !is_same_revision(&s->failed, &old->failed) ||
+           s->attempt != old->attempt || s->health != old->health ||
+           s->is_on_trial != old->is_on_trial ||
+           !hash_equal(&s->hash, &old->hash) ||
+           (f->has_new_probe && f->offer.wants_heartbeat && is_watched(f));
 }
 
 void follow_on_report(struct follow_core *f, bool is_ok, uint64_t now_ms)

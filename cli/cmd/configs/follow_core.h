@@ -38,7 +38,7 @@ struct follow_revision {
     struct hash hash;
 };
 
-/* A response of the node. A field that an older node lacks is zero. */
+/* A response of the node. */
 struct follow_offer {
     struct follow_revision revision; /* none: the node refuses all */
     bool is_rollback;
@@ -47,14 +47,13 @@ struct follow_offer {
     uint64_t counter;  /* of the signature */
     uint64_t epoch;    /* rises with each recovery of the cluster */
     uint64_t sequence; /* changes with the record */
-    uint64_t instance; /* changes with each start of the node */
+    uint64_t instance; /* changes with each start of the node; 0: no offer */
     int64_t staged;    /* the revision in stages, which may be `revision` */
     uint64_t settle_ms;
     struct hash release; /* the content of the newest revision */
     bool wants_watch, wants_heartbeat;
     /* The newest or the current revision, if the node does not serve it. */
     int64_t refused;
-    bool has_fallbacks;
     size_t fallbacks_len;
     struct hash fallbacks[FOLLOW_FALLBACKS_MAX]; /* no rollback rejects them */
 };
@@ -96,7 +95,6 @@ struct follow_status {
     enum follow_cause cause; /* without `failed`: an obstacle that may pass */
     int64_t attempt;
     uint64_t counter;
-    /* Only a node with an `instance` accepts the following. */
     struct hash hash; /* zero: the path has no revision */
     enum follow_health health;
     bool is_on_trial;

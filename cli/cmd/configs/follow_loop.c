@@ -523,15 +523,14 @@ static enum err send_presence_hints(struct cli *c, void *arg, struct errmsg *em)
     return ERR_CANCELLED;
 }
 
-/* After a failure, the job takes the reader's address and login. A node without `instance` is too old. */
+/* After a failure, the job takes the reader's address and login. */
 static void renew_presence(struct follower *f)
 {
-    bool is_wanted =
-        !f->core.options.is_once && f->response.offer.instance != 0;
-
-    if (atomic_load(&f->has_presence_failed) || !is_wanted)
+    if (f->core.options.is_once)
+        return;
+    if (atomic_load(&f->has_presence_failed))
         job_stop(&f->presence, 0);
-    if (is_wanted && !f->presence.has_thread) {
+    if (!f->presence.has_thread) {
         (void)job_join(&f->presence);
         atomic_store(&f->has_presence_failed, false);
         job_start(&f->presence, f->node);

@@ -10,7 +10,6 @@
 #include "cli/client/get_copy.h"
 #include "cli/cmd/configs/content_hash.h"
 #include "cli/cmd/configs/follow_inventory.h"
-#include "cli/cmd/configs/legacy.h"
 #include "cli/util/opts.h"
 #include "formats/file_tree.h"
 
@@ -35,7 +34,6 @@ static void read_refusal(const json_t *v, struct node_refusal *out)
 {
     const json_t *refused = json_object_get(v, "refused");
 
-    out->is_supported = refused != NULL;
     out->revision = (json_int_t)api_u64(refused, "revision", 0);
     out->attempt = (json_int_t)api_u64(refused, "attempt", 0);
     out->counter = api_u64(refused, "counter", 0);
@@ -45,7 +43,7 @@ static void read_refusal(const json_t *v, struct node_refusal *out)
 }
 
 /* As api_call(), but also reads the refusal from a problem. `*out` is then the problem's `delivery`,
- * which has the fields of a configuration without a current revision. An older node omits it. */
+ * which has the fields of a configuration without a current revision. */
 static enum err get_configuration(struct cli *c, const char *path, json_t **out,
                                   struct node_refusal *refusal,
                                   struct errmsg *em)
@@ -68,8 +66,7 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
              api_parse(&reply, &problem, &(struct errmsg){0}) == ERR_OK)
         read_refusal(problem, refusal);
     else
-        *refusal =
-            (struct node_refusal){0}; /* an older node may respond next */
+        *refusal = (struct node_refusal){0};
     if (problem != NULL)
         *out = json_incref(json_object_get(problem, "delivery"));
     return e;
@@ -104,7 +101,8 @@ bool revision_of_record(const json_t *record, struct revision *r)
     return r->number > 0 && hash_parse(r->hash, &r->statement.hash) == ERR_OK;
 }
 
-static void read_release(const json_t *v, struct follow_offer *o)
+/* Returns false if the response lacks a field. */
+static bool read_release(const json_t *v, struct follow_offer *o)
 {
     const json_t *release = json_object_get(v, "release");
     const json_t *staged = json_object_get(v, "staged");
@@ -120,7 +118,6 @@ static void read_release(const json_t *v, struct follow_offer *o)
     (void)!hash_parse(
         api_str(json_is_object(release) ? release : staged, "hash"),
         &o->release);
-    o->has_fallbacks = json_is_array(fallbacks);
     for (size_t i = 0;
          i < json_array_size(fallbacks) && i < FOLLOW_FALLBACKS_MAX; i++) {
         const char *text = json_string_value(json_array_get(fallbacks, i));
@@ -129,11 +126,10 @@ static void read_release(const json_t *v, struct follow_offer *o)
             hash_parse(text, &o->fallbacks[o->fallbacks_len]) == ERR_OK)
             o->fallbacks_len++;
     }
-    if (*instance != '\0') {
-        hash_bytes(instance, strlen(instance), &digest);
-        memcpy(&o->instance, &digest, sizeof o->instance);
-        o->instance |= 1;
-    }
+    hash_bytes(instance, strlen(instance), &digest);
+    memcpy(&o->instance, &digest, sizeof o->instance);
+    o->instance |= 1;
+    return *instance != '\0' && json_is_array(fallbacks);
 }
 
 static void query_number(struct path *p, const char *name, uint64_t value)
@@ -144,16 +140,14 @@ static void query_number(struct path *p, const char *name, uint64_t value)
     path_query(p, name, number);
 }
 
-/* An older node refuses the parameters whose fields it does not send. */
 static void query_change(struct path *p, const struct node_response *r)
 {
     query_number(p, "after", (uint64_t)r->offer.revision.number);
     path_query(p, "wait", LONG_POLL);
     if (r->offer.attempt > 0)
         query_number(p, "attempt", (uint64_t)r->offer.attempt);
-    if (r->refusal.is_supported)
-        query_number(p, "refused", (uint64_t)r->refusal.revision);
-    if (r->refusal.is_supported && r->offer.sequence > 0)
+    query_number(p, "refused", (uint64_t)r->refusal.revision);
+    if (r->offer.sequence > 0)
         query_number(p, "sequence", r->offer.sequence);
 }
 
@@ -196,12 +190,13 @@ enum err revision_read(struct cli *c, const char *name, bool takes_stages,
                 "configs:follow.",
                 em->text);
     if (e != ERR_OK && has_current)
-        return translate(legacy_explain_configs(c, e, em));
+        return translate(e);
     o->is_confirmed = api_flag(v, "confirmed");
     o->attempt = (int64_t)api_u64(v, "attempt", (uint64_t)r->refusal.attempt);
     o->epoch = api_u64(v, "epoch", 0);
     o->sequence = api_u64(v, "sequence", 0);
-    read_release(v, o);
+    if (!read_release(v, o))
+        return fail_response(em);
     staged = json_object_get(v, "staged");
     if (takes_stages && api_flag(staged, "offered"))
         return offer_revision(staged, r, em);
@@ -307,8 +302,9 @@ static json_t *pack_outcome(const struct follow_report *r)
     utf8_copy_text(path, sizeof path, r->path, strlen(r->path));
     utf8_copy_text(reason, sizeof reason, m->reason.text,
                    strlen(m->reason.text));
+    /* Without `stages`, a node of 0.9.0 offers no staged revision to the follower. */
     return json_pack(
-        "{s:s, s:b, s:o?, s:o?, s:o?, s:o*, s:o*, s:o*, s:o*}", "path", path,
+        "{s:s, s:b, s:o?, s:o?, s:o?, s:b, s:o*, s:o*, s:o*}", "path", path,
         "once", (int)r->options.is_once, "revision",
         pack_number(r->status.applied), "failed_revision",
         pack_number(r->status.failed.number), "error",
@@ -316,8 +312,7 @@ static json_t *pack_outcome(const struct follow_report *r)
             ? NULL
             : json_sprintf("%s%s%s", reason, *m->output != '\0' ? "\n" : "",
                            m->output),
-        "stages", r->offer.sequence != 0 ? json_true() : NULL, "attempt",
-        pack_number(r->status.attempt), "counter",
+        "stages", 1, "attempt", pack_number(r->status.attempt), "counter",
         pack_number(
             (int64_t)(is_refusal ? r->refusal.counter : r->status.counter)),
         "epoch", pack_number(is_refusal ? 0 : (int64_t)r->offer.epoch));
@@ -348,9 +343,7 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
     json_auto_t *body = pack_outcome(report), *response = NULL;
     enum err e;
 
-    if (body == NULL ||
-        (report->offer.instance != 0 &&
-         json_object_update_new(body, pack_health(report)) != 0))
+    if (body == NULL || json_object_update_new(body, pack_health(report)) != 0)
         return ERR_NOMEM;
     e = thing_call(c, &t, body, &response, em);
     /* A report that counts as delivered is not repeated. The node's response has no body. */

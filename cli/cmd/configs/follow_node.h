@@ -40,7 +40,6 @@ struct revision {
 
 /* The newest or the current revision of the cluster, if the node does not serve it. */
 struct node_refusal {
-    bool is_supported;   /* by the node */
     json_int_t revision; /* 0: none */
     json_int_t attempt;  /* as in struct follow_offer */
     uint64_t counter;    /* of its signature; 0: none */
@@ -87,7 +86,7 @@ struct follow_message {
 struct follow_report {
     const char *name, *path; /* may have any bytes */
     struct follow_options options;
-    struct follow_offer offer; /* also says which fields the node accepts */
+    struct follow_offer offer;
     struct node_refusal refusal;
     struct follow_status status;
     struct follow_message message; /* of the status's cause */

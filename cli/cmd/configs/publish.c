@@ -8,7 +8,6 @@
 #include "cli/client/delta_body.h"
 #include "cli/client/upload.h"
 #include "cli/cmd/cmd.h"
-#include "cli/cmd/configs/legacy.h"
 #include "cli/cmd/configs/publish_sign.h"
 #include "cli/cmd/configs/publish_status.h"
 #include "cli/cmd/configs/publish_tar.h"
@@ -172,8 +171,8 @@ static enum err put_tree(struct cli *c, const struct opts *o,
     return e == ERR_OK ? make_revision(c, o, &p, body, out, em) : e;
 }
 
-/* The current revision may be another publisher's, the node may lack its content, or the node may
- * predate `reuse`. None of these problems follows a publication. */
+/* The current revision may be another publisher's, or the node may lack its content.
+ * None of these problems follows a publication. */
 static bool is_reuse_refused(const struct cli *c)
 {
     static const char *const codes[] = {
@@ -429,7 +428,7 @@ static enum err is_published(struct cli *c, const char *name, bool *out,
     *out = e == ERR_OK;
     return api_is_absent(c, e,
                          API_ABSENT("config_not_found", "invalid_request",
-                                    "scope_missing", API_UNSUPPORTED),
+                                    "scope_missing"),
                          em)
                ? ERR_OK
                : e;
@@ -497,7 +496,7 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     if (opts_args(o) >= a->min_args && opts_args(o) <= a->max_args)
-        return legacy_explain_configs(c, a->run(c, o, em), em);
+        return a->run(c, o, em);
     err_set(em, "usage: firn publish %s\nSee `firn help publish`.", a->usage);
     return ERR_INVALID;
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cli/client/legacy.h"
 #include "cli/client/signer.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/configs/follow_drift.h"
@@ -429,7 +428,7 @@ static void start_rollout_path(struct path *p, const struct opts *o,
 struct lenient_wait {
     const struct published *own;
     json_t *list;    /* the followers */
-    json_t *rollout; /* NULL if the node predates 0.6.0 */
+    json_t *rollout; /* NULL for a revision without a release */
 };
 
 static bool has_outcome(const struct lenient_wait *w, const char *outcome)
@@ -471,7 +470,7 @@ static enum err read_followers(struct cli *c, const struct opts *o,
     path_query(&p, "allow_offline", "true");
     path_query(&p, "tolerate", "0");
     return e == ERR_OK && *w->own->hash != '\0'
-               ? rollout_call(c, "GET", &p, NULL, &w->rollout, em)
+               ? api_call(c, "GET", path_text(&p), NULL, &w->rollout, em)
                : e;
 }
 
@@ -636,7 +635,7 @@ enum err publish_pause(struct cli *c, const struct opts *o, struct errmsg *em)
 
     start_rollout_path(&p, o, NULL);
     path_query(&p, "tolerate", opts_value(o, "tolerate"));
-    e = body != NULL ? rollout_call(c, "PATCH", &p, body, &rollout, em)
+    e = body != NULL ? api_call(c, "PATCH", path_text(&p), body, &rollout, em)
                      : ERR_NOMEM;
     if (e != ERR_OK)
         return e;
@@ -711,9 +710,8 @@ static enum err wait_for_newest(struct cli *c, const struct opts *o,
     do
         e = api_call(c, "GET", path_text(&p), NULL, &rollout, em);
     while (strcmp(c->problem, "too_busy") == 0 && watch_next(&watch, &e, em));
-    if (e != ERR_OK && !legacy_lacks_route(c))
+    if (e != ERR_OK)
         return e;
-    *em = (struct errmsg){0};
     own = published_read(rollout);
     return api_flag(rollout, "staged") ? wait_strictly(c, o, &own, em)
                                        : publish_wait(c, o, &own, em);
@@ -731,10 +729,10 @@ static enum err print_status(struct cli *c, const struct opts *o,
     start_rollout_path(&p, o, NULL);
     /* A busy node has not read all reports yet, and a cut-off one cannot. Its rows are still useful. */
     if (e == ERR_OK)
-        e = api_find(c, path_text(&p),
-                     API_ABSENT(API_UNSUPPORTED, "config_not_found", "too_busy",
-                                "kv_no_majority"),
-                     &rollout, em);
+        e = api_find(
+            c, path_text(&p),
+            API_ABSENT("config_not_found", "too_busy", "kv_no_majority"),
+            &rollout, em);
     own = published_read(rollout);
     is_staged = api_flag(rollout, "staged");
     if (e == ERR_OK && api_flag(rollout, "cut_off"))

@@ -15,7 +15,7 @@ cmd_fn publish_list, publish_history, publish_status, publish_forget,
 /* The identity of a release. */
 struct published {
     uint64_t revision;
-    char hash[HASH_TEXT_SIZE]; /* "": the node predates 0.6.0 */
+    char hash[HASH_TEXT_SIZE]; /* "": the stored revision has no release */
 };
 
 /* `v` is a configuration or a rollout, or NULL. */

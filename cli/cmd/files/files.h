@@ -74,7 +74,7 @@ ERR_RESULT enum err send_to_nodes(struct cli *c, const struct opts *o,
 
 /* ---- shares.c ---- */
 
-/* The items of GET /shares, also from an older node. The caller releases `*out`. */
+/* The items of GET /shares. The caller releases `*out`. */
 ERR_RESULT enum err shares_load(struct cli *c, json_t **out, struct errmsg *em);
 /* Print them as a table for a terminal. */
 ERR_RESULT enum err shares_print_table(const json_t *shares);

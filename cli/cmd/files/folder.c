@@ -7,7 +7,6 @@
 #include "base/shell.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
-#include "cli/cmd/files/legacy.h"
 #include "cli/util/table.h"
 #include "formats/manifest.h"
 
@@ -117,8 +116,6 @@ static enum err list_level(struct level *l, const char *root, const char *below,
     }
     if (e == ERR_OK)
         e = pages_walk(l->c, &p, print_entry, l, em);
-    if (e != ERR_OK && legacy_lacks_files(l->c, em))
-        e = legacy_walk_level(l->c, l->hash, below, print_entry, l, em);
     return e;
 }
 
@@ -200,8 +197,7 @@ static enum err search_folder(struct cli *c, const char *name,
     path_start(&p, "/api/v1/files");
     path_query(&p, "q", name);
     path_fixed(&p, "&sort=added&order=desc&limit=20");
-    e = api_find(c, path_text(&p),
-                 API_ABSENT(API_UNSUPPORTED, "invalid_request"), &page, em);
+    e = api_find(c, path_text(&p), API_ABSENT("invalid_request"), &page, em);
     json_array_foreach(json_object_get(page, "items"), i, file)
     {
         if (strcmp(api_str(file, "format"), "hash_seq") != 0)

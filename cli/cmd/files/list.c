@@ -8,7 +8,6 @@
 
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
-#include "cli/cmd/files/legacy.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "store/named/hold_kinds.h"
@@ -408,17 +407,13 @@ static enum err on_candidate(const json_t *file, void *arg)
 static enum err walk_files(struct file_listing *l, struct errmsg *em)
 {
     path_auto_t p = {0};
-    enum err e;
 
     path_start(&p, "/api/v1/files");
     path_query(&p, "sort", "hash");
     path_query(&p, "state", opts_value(l->o, "state"));
     path_query(&p, "q", opts_value(l->o, "tag"));
-    e = pages_walk(l->c, &p, opts_has(l->o, "tag") ? on_candidate : on_file, l,
-                   em);
-    if (e == ERR_OK || !legacy_lacks_files(l->c, em))
-        return e;
-    return legacy_walk_files(l->c, l->o, on_file, l, em);
+    return pages_walk(l->c, &p, opts_has(l->o, "tag") ? on_candidate : on_file,
+                      l, em);
 }
 
 enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)

@@ -4,7 +4,6 @@
 
 #include "base/shell.h"
 #include "cli/client/download.h"
-#include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
 #include "cli/util/table.h"
@@ -45,7 +44,7 @@ static enum err hint_search_folder(const json_t *folder, void *arg)
 }
 
 /* The error says that a file is in use, but not which folder uses it. The node reports no folder for
- * a file that is listed by itself, and 0.2.0 never does. The folders are then searched. */
+ * a file that is listed by itself. The folders are then searched. */
 static void hint_enclosing_folder(struct cli *c, const char *hash,
                                   struct errmsg *em)
 {
@@ -82,25 +81,6 @@ static enum err request_removal(struct cli *c, const struct opts *o,
     return api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
 }
 
-/* `name` is as for request_removal(). */
-static enum err remove_match(struct cli *c, const struct opts *o,
-                             const struct resolved *match, const char *name,
-                             struct errmsg *em)
-{
-    enum err e = request_removal(c, o, match->hash, name, em);
-
-    if (name == NULL || opts_has(o, "name") ||
-        !legacy_lacks_parameter(c, e, em))
-        return e;
-    if (!match->has_many_names)
-        return request_removal(c, o, match->hash, NULL, em);
-    err_set(em,
-            "The same content has other names, and this node is too old to "
-            "remove only one. `firn rm %.12s` removes all of them.",
-            match->hash);
-    return ERR_CONFLICT;
-}
-
 /* `*out` is NULL if the node lacks the blob. */
 static enum err find_status(struct cli *c, const char *hash, json_t **out,
                             struct errmsg *em)
@@ -128,7 +108,7 @@ static void note_names(const struct cli *c, const json_t *status)
     why_note_name_limit(c, count_names(status));
 }
 
-/* Returns NULL if the request fails. A node up to 0.7.0 refuses the query. */
+/* Returns NULL if the request fails. */
 static json_t *hint_shares(struct cli *c, const char *hash)
 {
     path_auto_t p = {0};
@@ -224,7 +204,7 @@ static enum err remove_one(struct cli *c, const struct opts *o,
 
     if (e != ERR_OK)
         return e;
-    e = remove_match(c, o, match, name, em);
+    e = request_removal(c, o, match->hash, name, em);
     /* Removing the folder would not remove the requested name. */
     if (strcmp(c->problem, "blob_tagged") == 0 && !opts_has(o, "name"))
         hint_enclosing_folder(c, match->hash, em);

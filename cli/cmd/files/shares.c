@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
-#include "cli/cmd/files/legacy.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
@@ -20,8 +19,6 @@ enum err shares_load(struct cli *c, json_t **out, struct errmsg *em)
     json_auto_t *v = NULL;
     enum err e = api_call(c, "GET", "/api/v1/shares", NULL, &v, em);
 
-    if (e != ERR_OK && legacy_lacks_files(c, em))
-        return legacy_load_shares(c, out, em);
     *out = json_incref(json_object_get(v, "items"));
     return e;
 }
@@ -173,8 +170,6 @@ enum err shares_revoke(struct cli *c, const char *word, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     e = thing_call(c, &t, NULL, NULL, em);
-    if (e != ERR_OK && legacy_lacks_files(c, em))
-        e = legacy_revoke_share(c, t.name, em);
     if (e == ERR_OK && term_is_tty(stderr))
         cli_note(c, "The share is revoked on this node. Other nodes that "
                     "have a copy apply their own access rules.");

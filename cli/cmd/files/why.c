@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/images/images.h"
@@ -96,8 +95,6 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
 
     if (e == ERR_OK)
         e = thing_call(c, &t, NULL, &response, em);
-    if (e != ERR_OK && legacy_lacks_route(c))
-        err_set(em, "The node runs an older release, which cannot list holds.");
     if (e == ERR_OK)
         e = c->json ? cli_print_json(response)
                     : print_holds(json_object_get(response, "holds"), "HOLD");

@@ -28,7 +28,6 @@
 #include "cli/client/upload.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
-#include "cli/cmd/images/legacy.h"
 #include "cli/cmd/import.h"
 #include "cli/cmd/labels.h"
 #include "cli/util/human.h"
@@ -332,20 +331,10 @@ static void prepare_device(const struct cli *c, const struct add_request *w,
         f->size = size;
 }
 
-static enum err explain_lost_conflict(struct errmsg *em)
-{
-    err_set(em, "this version was added with different content at the same "
-                "time; add a new version");
-    return ERR_EXISTS;
-}
-
-/* The response has another hash than the signature. Nodes up to 0.8.0 also respond so to the loser of
- * a conflict, and `image` is then another job's content, which must stay. */
+/* The response has another hash than the signature. */
 static enum err explain_other_hash(const struct add_request *w,
                                    const json_t *image, struct errmsg *em)
 {
-    if (api_flag(image, "conflict"))
-        return explain_lost_conflict(em);
     err_set(em,
             "the file changed after it was signed, so the signature is "
             "invalid\n"
@@ -643,8 +632,11 @@ static enum err run_import(struct cli *c, const struct opts *o,
     *out = NULL;
     e = image_query(c, &w->ref, out, em);
     if (e == ERR_OK && api_flag(*out, "conflict") &&
-        strcmp(api_str(*out, "hash"), api_str(transfer, "hash")) != 0)
-        return explain_lost_conflict(em);
+        strcmp(api_str(*out, "hash"), api_str(transfer, "hash")) != 0) {
+        err_set(em, "this version was added with different content at the same "
+                    "time; add a new version");
+        return ERR_EXISTS;
+    }
     return e == ERR_OK && compares ? mark_unchanged(*out, false) : e;
 }
 
@@ -655,7 +647,6 @@ static enum err import_url(struct cli *c, const struct opts *o,
     bool keeps = opts_has(o, "no-unpack");
     json_auto_t *body = NULL;
     path_auto_t p = {0};
-    enum err e;
 
     if (keeps && w->is_unpacked) {
         err_set(em, "--no-unpack cannot be combined with --unpack, --member or "
@@ -679,8 +670,7 @@ static enum err import_url(struct cli *c, const struct opts *o,
                      "os", opts_value(o, "os"), "arch", opts_value(o, "arch"),
                      "description", opts_value(o, "description"), "labels",
                      labels_json(w->labels), "replicas", w->replicas);
-    e = run_import(c, o, w, path_text(&p), body, out, em);
-    return legacy_explain_import(w->url, e, em);
+    return run_import(c, o, w, path_text(&p), body, out, em);
 }
 
 /* ---- the result of add ---- */

@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "cli/cmd/images/images.h"
-#include "cli/cmd/images/legacy.h"
 #include "cli/cmd/labels.h"
 #include "cli/util/table.h"
 
@@ -236,20 +235,10 @@ static bool names_version(const struct opts *o)
     return strchr(opts_arg(o, 0), ':') != NULL;
 }
 
-/* A policy without a version also applies to later versions. An older node refuses the parameter,
- * and its placements lack the field `later`. */
-static enum err add_later(struct cli *c, const struct opts *o, struct path *p,
-                          struct errmsg *em)
+/* A policy without a version also applies to later versions. */
+static void add_later(const struct opts *o, struct path *p)
 {
-    json_auto_t *placement = NULL;
-    enum err e;
-
-    if (names_version(o))
-        return ERR_OK;
-    e = api_call(c, "GET", path_text(p), NULL, &placement, em);
-    if (json_object_get(placement, "later") != NULL)
-        path_query(p, "later", "true");
-    return e;
+    path_query(p, "later", names_version(o) ? NULL : "true");
 }
 
 static enum err set_copies(struct cli *c, const struct opts *o,
@@ -268,8 +257,7 @@ static enum err set_copies(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = read_automatic(o, body, em);
     path_copy(&with_query, p);
-    if (e == ERR_OK)
-        e = add_later(c, o, &with_query, em);
+    add_later(o, &with_query);
     if (e == ERR_OK)
         e = api_call(c, "PUT", path_text(&with_query), body, out, em);
     if (e == ERR_OK)
@@ -278,23 +266,16 @@ static enum err set_copies(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* Without a version, "none" also ends placement by usage. An older node has no such policy, and
- * refuses the parameter. */
+/* Without a version, "none" also ends placement by usage. */
 static enum err remove_policy(struct cli *c, const struct opts *o,
-                              const struct path *p, const json_t *image,
-                              struct errmsg *em)
+                              const struct path *p, struct errmsg *em)
 {
-    bool is_name =
-        !names_version(o) && legacy_check_usage(image, NULL) == ERR_OK;
     path_auto_t with_query = {0};
-    enum err e;
 
     path_copy(&with_query, p);
-    e = add_later(c, o, &with_query, em);
-    path_query(&with_query, "auto", is_name ? "true" : NULL);
-    if (e == ERR_OK)
-        e = api_call(c, "DELETE", path_text(&with_query), NULL, NULL, em);
-    return e;
+    add_later(o, &with_query);
+    path_query(&with_query, "auto", names_version(o) ? NULL : "true");
+    return api_call(c, "DELETE", path_text(&with_query), NULL, NULL, em);
 }
 
 static void note_automatic(const struct cli *c, const struct image_ref *ref,
@@ -338,8 +319,8 @@ static void note_channel(const struct cli *c, const struct opts *o,
                  ref->name, typed.version);
 }
 
-static void note_later(const struct cli *c, const struct opts *o,
-                       const struct image_ref *ref, const json_t *placement)
+static void note_later(const struct cli *c, const struct image_ref *ref,
+                       const json_t *placement)
 {
     const json_t *later = json_object_get(placement, "later");
     uint64_t count = api_u64(later, "replicas", 0);
@@ -350,13 +331,6 @@ static void note_later(const struct cli *c, const struct opts *o,
     } else if (json_is_object(later)) {
         cli_note(c, "Later versions of %s get a replica on every node.",
                  ref->name);
-    } else if (later == NULL && !names_version(o) && opts_arg(o, 1) != NULL &&
-               strcmp(opts_arg(o, 1), "none") != 0 &&
-               strcmp(opts_arg(o, 1), "auto") != 0) {
-        cli_warn("the node runs an older version of Firn, so the "
-                 "policy applies only to %s:%s. Add later versions with "
-                 "--copies, or upgrade the node.",
-                 ref->name, ref->version);
     }
 }
 
@@ -374,11 +348,9 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
         err_set(em, "--min and --unused-after apply only to \"auto\"");
     else
         e = image_from_arg(c, o, &ref, &image, em);
-    if (e == ERR_OK && is_auto)
-        e = legacy_check_usage(image, em);
     image_path(&p, ref.name, ref.version, "/placement");
     if (e == ERR_OK && number != NULL && strcmp(number, "none") == 0)
-        e = remove_policy(c, o, &p, image, em);
+        e = remove_policy(c, o, &p, em);
     else if (e == ERR_OK && number != NULL)
         e = set_copies(c, o, &p, number, &placement, em);
     if (e == ERR_OK && placement == NULL)
@@ -390,7 +362,7 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
         image_warn_left_out(ref.name, placement);
         note_channel(c, o, &ref);
         note_automatic(c, &ref, placement);
-        note_later(c, o, &ref, placement);
+        note_later(c, &ref, placement);
     }
     return cli_result(e, em, "images copies %s", opts_arg(o, 0));
 }

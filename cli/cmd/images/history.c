@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/client/legacy.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 
@@ -11,14 +10,8 @@ enum err image_read_history(struct cli *c, const char *name, json_t **out,
 {
     const struct thing t = {
         .method = "GET", .prefix = "/api/v1/image-history/", .name = name};
-    enum err e = thing_call(c, &t, NULL, out, em);
 
-    if (e == ERR_OK || !legacy_lacks_route(c))
-        return e;
-    *em = (struct errmsg){0};
-    err_set(em, "The node runs an older version of Firn, which keeps no "
-                "history of channels. Upgrade the node.");
-    return ERR_REFUSED;
+    return thing_call(c, &t, NULL, out, em);
 }
 
 static const char *or_dash(const json_t *move, const char *field)

@@ -7,7 +7,6 @@
 #include <strings.h>
 
 #include "base/text.h"
-#include "cli/client/legacy.h"
 
 #define MORE_SIZE 8 /* " +299" */
 
@@ -170,15 +169,6 @@ static enum err search_content(struct cli *c, const char *name, bool is_refused,
     return pages_walk(c, &p, compare_content, s, em);
 }
 
-/* An older node rejects the request, and refuses no version. */
-static enum err search_refused(struct cli *c, const char *name,
-                               struct content_search *s, struct errmsg *em)
-{
-    enum err e = search_content(c, name, true, s, em);
-
-    return legacy_lacks_parameter(c, e, em) ? ERR_OK : e;
-}
-
 enum err image_find_content(struct cli *c, const struct image_ref *ref,
                             const char *digits, char out[static HASH_TEXT_SIZE],
                             struct errmsg *em)
@@ -187,7 +177,7 @@ enum err image_find_content(struct cli *c, const struct image_ref *ref,
     enum err e = search_content(c, ref->name, false, &s, em);
 
     if (e == ERR_OK)
-        e = search_refused(c, ref->name, &s, em);
+        e = search_content(c, ref->name, true, &s, em);
     if (e != ERR_OK)
         return e;
     memcpy(out, s.hash, sizeof s.hash);
@@ -216,10 +206,8 @@ enum err image_check_refusal(struct cli *c, const struct image_ref *ref,
     json_auto_t *trust = NULL;
     const json_t *item;
     size_t i;
-    /* An older node refuses no channel. */
     enum err e =
-        api_find(c, "/api/v1/trust",
-                 API_ABSENT(API_UNSUPPORTED, "scope_missing"), &trust, em);
+        api_find(c, "/api/v1/trust", API_ABSENT("scope_missing"), &trust, em);
 
     *is_refused = false;
     json_array_foreach(json_object_get(trust, "refusals"), i, item)
@@ -249,7 +237,7 @@ static enum err explain_missing(struct cli *c, const struct image_ref *ref,
     enum err e = image_check_refusal(c, ref, &is_refused, em);
 
     if (e == ERR_OK && !is_refused)
-        e = search_refused(c, ref->name, &refused, em);
+        e = search_content(c, ref->name, true, &refused, em);
     if (e != ERR_OK || is_refused)
         return e != ERR_OK ? e : ERR_NOT_FOUND;
     if (refused.len > 0) {
@@ -330,8 +318,8 @@ enum err image_find_for_vm(struct cli *c, struct image_ref *ref, json_t **out,
     image_path(&p, ref->name, ref->version, "");
     path_query(&p, "fallback", "true");
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
-    /* image_find() explains a missing image, and 0.6.0 refuses the parameter. */
-    if (e == ERR_NOT_FOUND || legacy_lacks_parameter(c, e, em)) {
+    /* image_find() explains a missing image. */
+    if (e == ERR_NOT_FOUND) {
         *em = (struct errmsg){0};
         return image_find(c, ref, out, em);
     }

@@ -196,8 +196,7 @@ ERR_RESULT enum err image_find_for_vm(struct cli *c, struct image_ref *ref,
                                       json_t **out, struct errmsg *em);
 
 /* Register `file` as an overlay of exactly this version. `hash` is the hash in the overlay's backing
- * address, or NULL. The caller releases *out. Errors are those of api_call() and of the file, and:
- *   ERR_UNSUPPORTED  the node is too old */
+ * address, or NULL. The caller releases *out. Errors are those of api_call() and of the file. */
 ERR_RESULT enum err image_register_overlay(struct cli *c,
                                            const struct image_ref *base,
                                            const char *hash, const char *file,
@@ -230,7 +229,7 @@ ERR_RESULT enum err image_print_overlays(struct cli *c,
 const json_t *image_signed_channel(const json_t *image, const char *channel);
 
 /* Read the history of the channels of an image that exists. The caller releases *out. Errors are
- * those of api_call(), and ERR_REFUSED if the node is too old. */
+ * those of api_call(). */
 ERR_RESULT enum err image_read_history(struct cli *c, const char *name,
                                        json_t **out, struct errmsg *em);
 

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "cli/cmd/images/images.h"
-#include "cli/cmd/images/legacy.h"
 #include "cli/util/table.h"
 
 #define WHY_SIZE 1024
@@ -137,9 +136,7 @@ static void warn_about_unreported(const json_t *response)
                  "listed as in use.",
                  *name != '\0' ? name : api_str(node, "node"),
                  strcmp(reason, "offline") == 0 ? "is offline"
-                 : strcmp(reason, "old_version") == 0
-                     ? "runs an older version of Firn"
-                     : "has not reported yet");
+                                                : "has not reported yet");
     }
 }
 
@@ -218,8 +215,6 @@ enum err cmd_images_keep(struct cli *c, const struct opts *o, struct errmsg *em)
 
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
-    if (e == ERR_OK)
-        e = legacy_check_usage(image, em);
     if (e == ERR_OK)
         e = delete_old(c, o, ref.name, last, em);
     return cli_result(e, em, "images keep %s", opts_arg(o, 0));

@@ -6,7 +6,6 @@
 
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
-#include "cli/cmd/images/legacy.h"
 #include "cli/cmd/labels.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -36,7 +35,6 @@ struct image_listing {
     struct cli *c;
     struct image_ref wanted; /* empty parts match everything */
     bool is_in_use_only;
-    struct errmsg *em;
     struct table table;
     size_t len;
     char before[2 * IMAGE_REF_SIZE]; /* NAME:VERSION of the previous row */
@@ -166,7 +164,7 @@ static enum err on_image(const json_t *image, void *arg)
     if (l->is_in_use_only &&
         json_array_size(json_object_get(image, "in_use")) == 0 &&
         json_array_size(json_object_get(image, "overlays")) == 0)
-        return legacy_check_usage(image, l->em);
+        return ERR_OK;
     snprintf(name, sizeof name, "%s:%s", api_str(image, "name"), version);
     l->len++;
     if (l->c->json)
@@ -309,8 +307,7 @@ static enum err list_refused(struct image_listing *l, const struct opts *o,
 
 enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    struct image_listing l = {
-        .c = c, .is_in_use_only = opts_has(o, "in-use"), .em = em};
+    struct image_listing l = {.c = c, .is_in_use_only = opts_has(o, "in-use")};
     enum err e = ERR_INVALID;
 
     if (opts_has(o, "overlays") || opts_has(o, "doubtful"))

@@ -35,8 +35,8 @@ static enum err check_channel(struct cli *c, const char *name,
                 channel);
         e = ERR_CONFLICT;
     } else if (e == ERR_OK && *etag == '\0') {
-        err_set(em, "The node runs an older version of Firn, which cannot "
-                    "check --from. Upgrade the node.");
+        err_set(em, "--from cannot be checked, because the response has no "
+                    "ETag. Does a proxy remove that header?");
         e = ERR_REFUSED;
     } else if (e == ERR_OK && strcmp(api_str(now, "version"), from) != 0) {
         err_set(em,
@@ -153,15 +153,12 @@ static enum err open_signer(struct cli *c, const struct opts *o,
                : signer_open(c, o, out, em);
 }
 
-/* `moved` is the response to a move. That of an older node has no warnings. */
-static void print_warnings(struct cli *c, const struct opts *o,
-                           const json_t *moved)
+/* `moved` is the response to a move. */
+static void print_warnings(const json_t *moved)
 {
     const json_t *warnings = json_object_get(moved, "warnings"), *item;
     size_t i;
 
-    if (warnings == NULL)
-        signer_warn_unsigned(c, o, false, api_str(moved, "name"));
     json_array_foreach(warnings, i, item)
     {
         const char *code = api_str(item, "code");
@@ -197,7 +194,7 @@ static enum err set_channel(struct cli *c, const struct opts *o,
     else if (e == ERR_OK)
         e = api_replace(c, path_text(&p), etag, body, &now, em);
     if (e == ERR_OK)
-        print_warnings(c, o, now);
+        print_warnings(now);
     if (e == ERR_OK && c->json)
         e = cli_print_json(now);
     else if (e == ERR_OK)
@@ -223,7 +220,7 @@ static enum err join_release(struct cli *c, const struct path *path,
     path_copy(&p, path);
     path_query(&p, "tolerate", w->tolerate);
     path_query(&p, "stage_timeout", w->tolerate != NULL ? timeout : NULL);
-    return body != NULL ? rollout_call(c, "PATCH", &p, body, NULL, em)
+    return body != NULL ? api_call(c, "PATCH", path_text(&p), body, NULL, em)
                         : ERR_NOMEM;
 }
 
@@ -235,7 +232,7 @@ static enum err end_preload(struct cli *c, const struct path *rule,
 
     path_copy(&p, rule);
     path_query(&p, "version", version);
-    return body != NULL ? rollout_call(c, "PATCH", &p, body, NULL, em)
+    return body != NULL ? api_call(c, "PATCH", path_text(&p), body, NULL, em)
                         : ERR_NOMEM;
 }
 
@@ -254,10 +251,9 @@ static enum err find_preload(struct cli *c, struct path *rule, uint64_t wait_ms,
          waited_ms = clock_mono_ms() - began_ms) {
         json_auto_t *v = NULL;
         bool is_undecided = false;
-        enum err e = api_find(
-            c, path_text(rule),
-            API_ABSENT("rollout_not_found", "no_cluster", API_UNSUPPORTED), &v,
-            em);
+        enum err e =
+            api_find(c, path_text(rule),
+                     API_ABSENT("rollout_not_found", "no_cluster"), &v, em);
 
         *out = (struct preload){0};
         snprintf(out->version, sizeof out->version, "%s",
@@ -324,12 +320,12 @@ static enum err prepare_wait(struct cli *c, const struct opts *o,
     path_copy(&p, rule);
     path_query(&p, "tolerate", w->tolerate);
     if (e == ERR_OK)
-        e = rollout_call(c, "GET", &p, NULL, &rollout, em);
+        e = api_call(c, "GET", path_text(&p), NULL, &rollout, em);
     rollout_print_warnings(rollout);
     /* The leader gives up on slow hosts only at the timeout. */
     if (w->tolerate != NULL)
         w->end_ms += NOTICE_MS;
-    else if (json_object_get(rollout, "release") != NULL)
+    else
         w->tolerate = "0";
     return e;
 }

@@ -16,10 +16,8 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
-#include "cli/cmd/images/legacy.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "images/image_name.h"
@@ -105,14 +103,8 @@ enum err image_register_overlay(struct cli *c, const struct image_ref *base,
                      base->name, "version", base->version, "hash", hash, "host",
                      place.host, "path", place.path, "file_id", file_id,
                      "temporary", is_temporary ? json_true() : NULL);
-    e = body != NULL ? api_call(c, "POST", OVERLAYS_PATH, body, out, em)
-                     : ERR_NOMEM;
-    /* Version 0.6.0 refuses the field, and keeps no doubtful bases. */
-    if (is_temporary && legacy_lacks_parameter(c, e, em)) {
-        json_object_del(body, "temporary");
-        e = api_call(c, "POST", OVERLAYS_PATH, body, out, em);
-    }
-    return legacy_explain_overlays(c, e, em);
+    return body != NULL ? api_call(c, "POST", OVERLAYS_PATH, body, out, em)
+                        : ERR_NOMEM;
 }
 
 void image_note_if_hidden(const struct cli *c, const json_t *overlay)
@@ -360,18 +352,6 @@ static enum err collect_match(const json_t *overlay, void *arg)
                : ERR_NOMEM;
 }
 
-/* A node that refuses the parameter has no doubtful bases. */
-static enum err walk_doubts(struct cli *c, struct path *p,
-                            enum err (*fn)(const json_t *item, void *arg),
-                            void *arg, struct errmsg *em)
-{
-    enum err e;
-
-    path_query(p, "doubtful", "true");
-    e = pages_walk(c, p, fn, arg, em);
-    return legacy_lacks_parameter(c, e, em) ? ERR_OK : e;
-}
-
 enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
                                   struct errmsg *em)
 {
@@ -380,11 +360,11 @@ enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
     enum err e;
 
     find_place(file_or_id, &s.place);
-    e = legacy_explain_overlays(
-        c, pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em), em);
+    e = pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em);
     path_start(&p, OVERLAYS_PATH);
+    path_query(&p, "doubtful", "true");
     if (e == ERR_OK && json_array_size(s.found) == 0)
-        e = walk_doubts(c, &p, collect_match, &s, em);
+        e = pages_walk(c, &p, collect_match, &s, em);
     if (e == ERR_OK && json_array_size(s.found) == 0) {
         err_set(em, "No overlay on this host has this path, and none has this "
                     "id. See `firn images ls --overlays`. For the base of a "
@@ -440,8 +420,7 @@ static enum err search_place(struct cli *c, const char *file,
     /* No id contains a slash, so only the place can match. */
     *s = (struct overlay_search){.id = "/", .found = json_array()};
     find_place(file, &s->place);
-    return legacy_explain_overlays(
-        c, pages_walk_all(c, OVERLAYS_PATH, collect_match, s, em), em);
+    return pages_walk_all(c, OVERLAYS_PATH, collect_match, s, em);
 }
 
 /* A node does not follow a file into another directory. The hash in the file's header identifies the
@@ -626,17 +605,15 @@ enum err image_print_overlays(struct cli *c, const struct image_ref *base,
     path_start(&p, OVERLAYS_PATH);
     path_query(&p, "name", *base->name != '\0' ? base->name : NULL);
     path_query(&p, "version", *base->version != '\0' ? base->version : NULL);
-    if (is_doubtful) {
+    path_query(&p, "doubtful", is_doubtful ? "true" : NULL);
+    if (is_doubtful)
         table_init(&l.table, doubt_columns,
                    sizeof doubt_columns / sizeof *doubt_columns,
                    term_is_tty(stdout), stdout);
-        e = walk_doubts(c, &p, put_overlay, &l, em);
-    } else {
+    else
         table_init(&l.table, columns, sizeof columns / sizeof *columns,
                    term_is_tty(stdout), stdout);
-        e = pages_walk(c, &p, put_overlay, &l, em);
-    }
-    e = legacy_explain_overlays(c, e, em);
+    e = pages_walk(c, &p, put_overlay, &l, em);
     if (e == ERR_OK)
         e = table_print(&l.table);
     table_clear(&l.table);

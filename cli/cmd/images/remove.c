@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
@@ -11,7 +10,7 @@
 struct version_use {
     char consumers[200]; /* that have an overlay */
     char open[200], readers[200];
-    json_t *overlays; /* an array; NULL if the node is too old */
+    json_t *overlays; /* an array, or NULL */
 };
 
 /* `hash` is the side of a conflict, or NULL. `image` lists the open disks of its own side only. */
@@ -69,7 +68,7 @@ static enum err find_remains(struct cli *c, const struct image_ref *ref,
         e = api_call(c, "GET", path_text(&p), NULL, &doubts, em);
     *exist = json_array_size(use->overlays) > 0 ||
              json_array_size(json_object_get(doubts, "items")) > 0;
-    return api_is_absent(c, e, API_ABSENT(API_UNSUPPORTED), em) ? ERR_OK : e;
+    return e;
 }
 
 static void warn_about_overlays(const struct cli *c,
@@ -121,23 +120,17 @@ static void warn_about_use(const struct cli *c, const struct image_ref *ref,
                     "is open, and until a day after the latest read.");
 }
 
-/* `*report` is NULL if the node is too old to send one. */
 static enum err delete_image(struct cli *c, const struct image_ref *ref,
                              const char *hash, bool is_forced, json_t **report,
                              struct errmsg *em)
 {
-    path_auto_t p = {0}, with_report = {0};
-    enum err e;
+    path_auto_t p = {0};
 
     image_path(&p, ref->name, ref->version, "");
     path_query(&p, "hash", hash);
     path_query(&p, "force", is_forced ? "true" : NULL);
-    path_copy(&with_report, &p);
-    path_query(&with_report, "report", "true");
-    e = api_call(c, "DELETE", path_text(&with_report), NULL, report, em);
-    if (legacy_lacks_parameter(c, e, em))
-        e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
-    return e;
+    path_query(&p, "report", "true");
+    return api_call(c, "DELETE", path_text(&p), NULL, report, em);
 }
 
 /* A script gets a note only if more was deleted than it named. */
@@ -200,10 +193,7 @@ static enum err find_channel(struct cli *c, const struct image_ref *ref,
         *exists |= strcmp(api_str(item, "channel"), ref->version) == 0 &&
                    *api_str(item, "version") != '\0';
     }
-    return api_is_absent(c, e, API_ABSENT("image_not_found", API_UNSUPPORTED),
-                         em)
-               ? ERR_OK
-               : e;
+    return api_is_absent(c, e, API_ABSENT("image_not_found"), em) ? ERR_OK : e;
 }
 
 /* Search for something to remove, after image_find() has failed with `missing`. Returns `missing`,
@@ -260,12 +250,10 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
     /* Removing only a channel does not affect a VM. */
     if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
         find_use(image, hash, &use);
-    if (e == ERR_OK &&
-        (is_refused || json_object_get(image, "overlays") != NULL))
+    if (e == ERR_OK && (is_refused || image != NULL))
         e = find_overlays(c, ref, hash, &use, em);
     if (e == ERR_OK)
-        e = delete_image(c, ref, hash, is_forced && use.overlays != NULL,
-                         &report, em);
+        e = delete_image(c, ref, hash, is_forced, &report, em);
     if (e == ERR_OK) {
         print_report(c, report);
         warn_about_use(c, ref, &use, is_forced);

@@ -121,9 +121,7 @@ void image_print_rollout(const json_t *image, const json_t *placement)
     bool has_source = image_has_source(placement);
     size_t i;
 
-    /* The oldest nodes do not count replicas. */
-    if (json_object_get(placement, "online") != NULL)
-        print_count(placement);
+    print_count(placement);
     json_array_foreach(places, i, place)
     {
         if (strcmp(api_str(place, "state"), "wanted") == 0)

@@ -63,7 +63,7 @@ static enum err list_rollouts(struct cli *c, struct errmsg *em)
     size_t i;
 
     path_start(&p, "/api/v1/rollouts");
-    e = rollout_call(c, "GET", &p, NULL, &list, em);
+    e = api_call(c, "GET", path_text(&p), NULL, &list, em);
     items = json_object_get(list, "items");
     if (e != ERR_OK || c->json)
         return e != ERR_OK ? e : cli_print_items(items);
@@ -135,11 +135,11 @@ static enum err send_rule(struct cli *c, const struct opts *o, struct path *p,
 
     if (e != ERR_OK)
         return e;
-    return rollout_call(c,
-                        creates   ? "PUT"
-                        : patches ? "PATCH"
-                                  : "GET",
-                        p, creates || patches ? body : NULL, out, em);
+    return api_call(c,
+                    creates   ? "PUT"
+                    : patches ? "PATCH"
+                              : "GET",
+                    path_text(p), creates || patches ? body : NULL, out, em);
 }
 
 static void note_rule(struct cli *c, const json_t *rollout)
@@ -169,7 +169,7 @@ static void restore_where(const struct cli *c, struct path *p,
 
     if (body == NULL)
         return;
-    if (rollout_call(&quiet, "PATCH", p, body, NULL, &why) == ERR_OK)
+    if (api_call(&quiet, "PATCH", path_text(p), body, NULL, &why) == ERR_OK)
         err_append(em, "\nThe rollout keeps its previous targets.");
     else
         err_append(em,
@@ -188,7 +188,7 @@ static enum err read_rule(struct cli *c, const struct path *path,
 
     path_copy(&p, path);
     path_query(&p, "tolerate", w->tolerate);
-    e = rollout_call(c, "GET", &p, NULL, out, em);
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
     if (e != ERR_NOT_FOUND)
         return e;
     *em = (struct errmsg){0};
@@ -245,8 +245,9 @@ enum err cmd_images_rollout(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     image_path(&p, ref.name, ref.version, "/rollout");
-    e = opts_has(o, "remove") ? rollout_call(c, "DELETE", &p, NULL, NULL, em)
-                              : run_rollout(c, o, &p, em);
+    e = opts_has(o, "remove")
+            ? api_call(c, "DELETE", path_text(&p), NULL, NULL, em)
+            : run_rollout(c, o, &p, em);
     if (e == ERR_OK && opts_has(o, "remove"))
         cli_note(c,
                  "Removed the rollout of %s:%s. Its downloads stop, and its "

@@ -103,7 +103,7 @@ static void print_parent(const json_t *parent)
     image_print_field("parent", json_is_object(parent) ? text : "");
 }
 
-/* Piped output keeps its released lines, so scripts use --json. A node before 0.8.0 omits the field. */
+/* Piped output has fixed lines, so scripts use --json. */
 static void print_boot_profile(const json_t *profile)
 {
     char size[HUMAN_SIZE];

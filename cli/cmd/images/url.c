@@ -40,15 +40,6 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
                     const char *timeout)
 {
     path_start(p, base);
-    /* A node that does not report readers also predates the parameter
-     * `hash`. */
-    if (json_object_get(image, "readers") == NULL) {
-        path_fixed(p, "/api/v1/blobs/");
-        path_segment(p, api_str(image, "hash"));
-        path_query(p, "fetch", "peers");
-        path_query(p, "timeout", timeout != NULL ? timeout : "600");
-        return;
-    }
     path_fixed(p, IMAGES_PATH);
     path_segment(p, api_str(image, "name"));
     path_fixed(p, "/");

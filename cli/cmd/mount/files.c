@@ -29,8 +29,6 @@ struct fs_file {
     struct fs_inode inode; /* a copy, because the mark can outlive the inode */
     uint64_t client;       /* identifies the mark */
     unsigned running;      /* see struct fs_request */
-    /* The node has no marks or leases, and serves content by hash only as a blob. */
-    bool is_node_older;
     bool is_direct; /* opened with O_DIRECT */
 
     /* The verified zeros within `window`, as the node reported them at `zeros_ms`. */
@@ -118,7 +116,7 @@ static void close_file(struct fs_file *f)
     request_send(&f->mark, 0);
 }
 
-/* An older node may be upgraded while the file is open, so no error ends the renewals. */
+/* The file stays open after an error, so the renewals continue. */
 static void renew_mark(struct fs_request *mark, int errnum)
 {
     prepare_mark(LIST_ENTRY(mark, struct fs_file, mark), "PUT", NULL,
@@ -136,8 +134,7 @@ static void on_opened(struct fs_request *mark, int errnum)
                                       .keep_cache = 1,
                                       .noflush = 1};
 
-    f->is_node_older = errnum == ENOSYS;
-    if (errnum != 0 && !f->is_node_older) {
+    if (errnum != 0) {
         fuse_reply_err(mark->req, errnum);
         close_file(f);
     } else if (fuse_reply_open(mark->req, &fi) != 0) {
@@ -219,12 +216,6 @@ void fs_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
     r->len = (uint64_t)left < size ? (size_t)left : size;
     r->running = &f->running;
     address_file(r, f, "/disk");
-    if (f->is_node_older) {
-        path_clear(&r->path);
-        path_start(&r->path, "/api/v1/blobs/");
-        path_segment(&r->path, f->inode.hash);
-        path_query(&r->path, "fetch", "peers");
-    }
     path_query(&r->path, "timeout", NODE_WAIT_S);
     request_send(r, 0);
 }
@@ -308,8 +299,8 @@ static void on_zeros(struct fs_request *r, int errnum)
     struct fs_seek *s = LIST_ENTRY(r, struct fs_seek, request);
     struct fs_file *f = s->file;
     json_auto_t *response = errnum == 0 ? request_parse(r) : NULL;
-    /* An older node reports no zeros. Reporting a hole as data is always correct. */
-    bool is_unknown = errnum == ENOSYS || errnum == EHOSTDOWN;
+    /* Reporting a hole as data is always correct. */
+    bool is_unknown = errnum == EHOSTDOWN;
 
     ranges_clear(&f->zeros);
     f->zeros_ms = clock_mono_ms();

@@ -213,9 +213,8 @@ static void finish_lookup(struct fs_lookup *l, json_t *image, int errnum)
         errnum = fs_is_valid_image(image)
                      ? reply_entry(r->req, l->name, l->word, image)
                      : request_reject(r);
-    /* ENOSYS would make the kernel stop sending the operation. */
     if (errnum != 0)
-        fuse_reply_err(r->req, errnum == ENOSYS ? EIO : errnum);
+        fuse_reply_err(r->req, errnum);
     json_decref(image);
     request_clear(r);
     free(l);
@@ -236,7 +235,7 @@ static void on_overlays(struct fs_request *r, int errnum)
             (base == NULL || api_flag(overlay, "by_name")))
             base = overlay;
     }
-    if (errnum == ENOSYS || (errnum == 0 && base == NULL))
+    if (errnum == 0 && base == NULL)
         errnum = ENOENT;
     finish_lookup(LIST_ENTRY(r, struct fs_lookup, request), json_incref(base),
                   errnum);
@@ -373,7 +372,7 @@ static void finish_listing(struct fs_dir *d, int errnum)
     if (errnum == 0)
         reply_entries(d, d->request.req);
     else
-        fuse_reply_err(d->request.req, errnum == ENOSYS ? EIO : errnum);
+        fuse_reply_err(d->request.req, errnum);
     request_clear(&d->request);
 }
 

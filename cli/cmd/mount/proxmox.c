@@ -158,8 +158,7 @@ static void finish_refresh(struct proxmox *p, int errnum)
     if (errnum != EHOSTDOWN || p->files == NULL) {
         json_decref(p->files);
         p->files = errnum == 0 ? json_incref(p->next_files) : NULL;
-        /* ENOSYS would make the kernel stop sending the operation. */
-        p->errnum = errnum == ENOSYS ? EIO : errnum;
+        p->errnum = errnum;
     }
     json_decref(p->next_files);
     p->next_files = NULL;

@@ -178,8 +178,6 @@ static int classify_status(const struct http_reply *reply)
     problem_read_code(reply, code);
     if (strcmp(code, "image_not_found") == 0)
         return ENOENT;
-    if (strcmp(code, "route_not_found") == 0 || status == 405)
-        return ENOSYS;
     if (status == 401 || status == 403)
         return EACCES;
     return status >= 500 || status == 408 || status == 409 || status == 429 ||
@@ -220,8 +218,8 @@ static void handle_result(struct fs_request *r, enum err e, struct errmsg *em)
         http_choose_again(r->owner->node);
         return;
     }
-    /* A missing name or route is an ordinary result, except for a read. */
-    if (errnum != 0 && (r->len > 0 || (errnum != ENOENT && errnum != ENOSYS))) {
+    /* A missing name is an ordinary result, except for a read. */
+    if (errnum != 0 && (r->len > 0 || errnum != ENOENT)) {
         if (e == ERR_OK)
             (void)!api_problem(&r->reply, em);
         else if (em->text[0] == '\0')

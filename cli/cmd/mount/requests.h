@@ -25,7 +25,6 @@ struct fs_request;
 /* The end of a request. The callback may free `r`, or send it again. `errnum` is:
  *   0          the status is 2xx, and `r->reply` has the response
  *   ENOENT     the node does not know the image
- *   ENOSYS     the node does not know the route, because it runs an older version
  *   EACCES     the node refuses the login
  *   EHOSTDOWN  the deadline has passed, or the node is down and `is_optional` is set
  *   EINTR      the calling process has received a signal

@@ -163,12 +163,8 @@ test('a password or token may have a byte order mark and any line end', async (t
   const token = `${(await succeed(['token', 'new', 'job', '--scope', 'admin', '-q'], owner)).out}`;
   await succeed(['user', 'ls'], guest({ FIRN_TOKEN: `\ufeff${token}\r\n` }));
   assert.match((await firn(['user', 'ls'], guest({ FIRN_TOKEN: '' }))).err, /FIRN_TOKEN is set, but empty/);
-
-  // The client of 0.4.0 sent the mark as a part of the password.
-  await node.api('PUT', '/users/old', { json: { password: `\ufeff${password}`, role: 'viewer' },
-    headers: { authorization: `Bearer ${token.trim()}` } });
-  for (const user of ['admin', 'old']) await succeed(['login', '--user', user], { ...guest(), input: `\ufeff${password}\r\n` });
-  assert.match((await firn(['login', '--user', 'old'], { ...guest(), input: '\ufeffanother password\n' })).err, /Wrong password/);
+  await succeed(['login'], { ...guest(), input: `\ufeff${password}\r\n` });
+  assert.match((await firn(['login'], { ...guest(), input: '\ufeffanother password\n' })).err, /Wrong password/);
 });
 
 test('an unexpanded variable in a setting gets a warning without the value', (t) => {

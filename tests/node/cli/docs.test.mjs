@@ -98,7 +98,7 @@ test('ls: documents, keys, a prefix; for people and for scripts', async (t) => {
     ['a/1', 'a/2', 'b']);
   const screen = async (...args) => (await fake.terminal(['docs', 'ls', ...args],
     { columns: 120 })).screen;
-  assert.match(await screen(), /^NAME +ID +ACCESS +ENTRIES.*\r\nnotes +1111111111 +write +3 +4 B +1/);
+  assert.match(await screen(), /^NAME +ID +ACCESS +KEYS.*\r\nnotes +1111111111 +write +3 +4 B +1/);
   assert.match(await screen('notes'),
     /KEY\r\n +1 B +0:\d\d +yes +9f3a1c5b9f +a\/1\r\n.* no .*a\/2\r\n.*\r\n3 keys, 4 B; 1 missing/);
   const none = await fake.run('ls', 'nothing');

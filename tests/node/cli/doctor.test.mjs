@@ -1,4 +1,5 @@
-// firn doctor: its output for nodes with faults, and for machines without a node.
+// firn doctor: how it prints the findings of a node, and its checks of a machine without a node.
+// status/findings.test.mjs causes the findings themselves.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -26,221 +27,81 @@ const healthyNode = {
   data_dir: '/nowhere/firn', uptime_s: 60, started: ago(60),
   ticket: 'node', endpoint_ticket: 'endpoint',
 };
-const source = (name, values) => ({ name, enabled: true, state: 'running',
-  since: ago(60), error: null, announced: name === 'mdns', runs: 1, discovered: 0,
-  faults: {}, sightings: [], ...values });
-const peer = (n, values) => ({ id: `${n}`.repeat(64), name: null, kind: 'firn',
-  state: 'connected', addresses: [], path: null, last_error: null, ...values });
-const task = (values) => ({ name: 'peers.sweep', runs: 10, errors: 0, last_run: ago(1),
-  last_error: null, last_error_at: null, ...values });
-const metrics = (values) => Object.entries({
-  firn_disk_free_bytes: 5e11, firn_disk_size_bytes: 1e12,
-  'firn_store_damaged_groups_total{found_by="read"}': 0,
-  process_max_fds: 65536, process_open_fds: 60, ...values,
-}).map(([name, value]) => `${name} ${value}\n`).join('');
+const passed = { code: 'ok', severity: 'ok', check: 'disk', text: 'enough is free', cli_remedy: null };
+const finding = (severity, values) =>
+  ({ code: 'a_code', severity, check: 'peers', text: 'a peer is slow', cli_remedy: 'Wait for it.', ...values });
 
-// A healthy node, except for the given answers.
-async function examine(t, { node = {}, discovery, peers, tasks, values, ready, aheadS = 0 } = {}) {
+/** Run doctor against a node with these findings. */
+async function examine(t, items, { node = {}, list = {} } = {}) {
   const fake = await fakeNode(t, {
-    'GET /api/v1/node': (request, response) => {
-      const text = JSON.stringify({ ...healthyNode, ...node });
-      response.writeHead(200, { 'Content-Type': 'application/json',
-        Date: new Date(Date.now() + aheadS * 1000).toUTCString() });
-      response.end(text);
-    },
-    'GET /api/v1/config': { json: { items: [] } },
-    'GET /metrics': (q, response) => response.end(metrics(values)),
-    'GET /readyz': (q, response) => {
-      response.writeHead(ready === undefined ? 200 : 503);
-      response.end(ready ?? '[+]loop ok\n[+]store ok\n[!]discovery.mdns failed: x\nready\n');
-    },
-    'GET /api/v1/discovery': { json: { sources: discovery ?? [source('mdns')] } },
-    'GET /api/v1/peers': { json: { items: peers ?? [peer(1)], next: null } },
-    'GET /api/v1/diag/tasks': { json: { items: tasks ?? [task()] } },
+    'GET /api/v1/node': { json: { ...healthyNode, ...node } },
+    'GET /api/v1/findings': { json: { items, omitted: 0, complete: true, ...list } },
   });
   const got = await fake.cli(['doctor', '--json']);
   const found = lines(got.out);
-  return {
-    ...got,
-    found,
-    fake,
-    // All checks that are not ok, as "verdict check: text".
-    wrong: found.filter((f) => f.verdict !== 'ok')
-      .map((f) => `${f.verdict} ${f.check}: ${f.text}`),
-    text: (check) => found.filter((f) => f.check === check).map((f) => f.text).join('\n'),
-    hint: (check) => found.filter((f) => f.check === check).map((f) => f.hint).join('\n'),
-  };
+  return { ...got, found, fake,
+    wrong: found.filter((f) => f.verdict !== 'ok').map((f) => `${f.verdict} ${f.check}: ${f.text}`) };
 }
 
-test('the fixtures match the OpenAPI schemas', () => {
-  const contract = new Contract();
-  contract.checkData('Node', healthyNode);
-  contract.checkData('DiscoverySource', source('mdns'));
-  contract.checkData('DiagTask', task());
+test('the fixture matches the OpenAPI schema', () => {
+  new Contract().checkData('Node', healthyNode);
 });
 
 test('a healthy node passes all checks', async (t) => {
-  const got = await examine(t);
-  assert.deepEqual(got.wrong, []);
-  assert.equal(got.code, code.ok);
-  assert.match(got.text('node'), /^attic \(ae58ff88ae\) answers at http:.*, up 1:00$/);
-  for (const check of ['version', 'health', 'http', 'p2p', 'addresses', 'nat', 'mdns',
-    'peers', 'clock', 'disk', 'data', 'files', 'tasks'])
-    assert.ok(got.found.some((f) => f.check === check), check);
-  // The data directory is not on this machine, so the multicast of this one is not checked.
-  assert.ok(!got.found.some((f) => f.check === 'multicast'));
+  const got = await examine(t, [passed]);
+  assert.deepEqual([got.code, got.wrong], [code.ok, []]);
+  assert.match(got.found[0].text, /^attic \(ae58ff88ae\) answers at http:.*, up 1:00$/);
+  // The data directory is not on this machine, so this machine is not checked.
+  assert.deepEqual(got.found.map((f) => f.check), ['node', 'version', 'health', 'disk']);
 
   const plain = await got.fake.cli(['doctor']);
   assert.match(plain.out, /^ok {4}version {4}firn and firnd are /m);
-  assert.match(plain.err, /^\d+ ok, 0 with warnings, 0 failed\n$/);
+  assert.equal(plain.err, '4 ok, 0 with warnings, 0 failed\n');
   const quiet = await got.fake.cli(['doctor', '-q']);
   assert.equal(quiet.out + quiet.err, '');
   assert.equal((await got.fake.cli(['doctor', '--strict'])).code, 0);
 });
 
-// Each: a fault of the node, and the complete output about it.
-const troubles = [
-  ['another version', { node: { version: '99.0.0' } },
-    [new RegExp(`^warn version: this is firn ${version}, the node is firnd 99\\.0\\.0$`)]],
-  ['a component that fails', { ready: '[+]loop ok\n[-]store failed: disk full\nnot ready\n' },
-    [/^fail health: store failed: disk full$/]],
-  ['keys without a majority', { ready: '[+]loop ok\n[!]keys degraded: missing: attic\nready\n' },
-    [/^warn health: keys degraded: missing: attic$/]],
-  ['HTTP that others reach', { node: { http_listening: ['127.0.0.1:8420', '0.0.0.0:8420'] } },
-    [/^warn http: 0\.0\.0\.0:8420 can be reached by others/]],
-  ['an HTTP address that is taken', { node: { http_not_bound: ['127.0.0.2:80: in use'] } },
-    [/^warn http: not bound: 127\.0\.0\.2:80: in use$/]],
-  ['the same of a node with tokens',
-    { node: { http_protected: true, http_not_bound: ['127.0.0.2:80: in use'] } },
-    [/^warn http: not bound: 127\.0\.0\.2:80: in use$/]],
-  ['a UDP address that is taken',
-    { node: { p2p: { ...healthyNode.p2p, not_bound: ['[::]:8421: in use'] } } },
-    [/^warn p2p: not bound: \[::\]:8421: in use$/]],
-  ['p2p that could not start',
-    { node: { p2p: { enabled: true, state: 'failed', error: 'port in use', listening: [], not_bound: [] } } },
-    [/^fail p2p: not running: port in use$/]],
-  ['p2p that was stopped',
-    { node: { p2p: { enabled: true, state: 'stopped', error: null, listening: [], not_bound: [] } } },
-    [/^warn p2p: stopped by request/]],
-  ['only loopback', { node: { addresses: ['127.0.0.1:8421'], observed_addresses: [] } },
-    [/^warn addresses: no other machine can reach this node: 127\.0\.0\.1:8421$/]],
-  ['address translation', { node: { observed_addresses: ['203.0.113.5:40771', '192.0.2.7:8421'] } },
-    [/^warn nat: behind a router \(NAT\): peers see this node at 203\.0\.113\.5:40771,/]],
-  ['a router that takes another port for each connection',
-    { node: { observed_addresses: ['203.0.113.5:40771', '203.0.113.5:40772'] } },
-    [/^warn nat: .*\(symmetric NAT\), at 203\.0\.113\.5:40771 and 1 more;/]],
-  ['peers behind others', { peers: [peer(1, { path: { kind: 'relay', addr: null, why: 'x' } })] },
-    [/^warn peers: the path to 1 of the peers leads through other nodes$/]],
-  ['a source that fails', { discovery: [source('mdns', { state: 'failed', announced: false,
-    error: 'avahi-daemon is not running' }), source('lan')] },
-  [/^warn mdns: failed: avahi-daemon is not running$/]],
-  ['nobody there', { peers: [] }, [/^warn peers: no other node was found$/]],
-  ['nobody connected', { peers: [peer(1, { state: 'disconnected' })] },
-    [/^warn peers: none of 1 known peers is connected$/]],
-  ['peers that fail', { peers: [peer(1),
-    ...[2, 3].map((n) => peer(n, { state: 'failed', last_error: `192.0.2.${n}:1: no answer` })),
-    peer(4, { state: 'failed', last_error: 'refused' })] },
-  [/^warn peers: 3 of the peers cannot be reached; the most frequent error \(count: 2\): no answer$/]],
-  ['a full disk', { values: { firn_disk_free_bytes: 1e6 } }, [/^fail disk: 976 KiB free, 0% of/]],
-  ['a disk that fills', { values: { firn_disk_free_bytes: 4e10 } }, [/^warn disk: 37\.2 GiB free, 4% of/]],
-  ['damaged blobs', { values: { 'firn_store_damaged_groups_total{found_by="verify"}': 2 } },
-    [/^warn data: 2 pieces of blobs/]],
-  ['few descriptors', { values: { process_max_fds: 1024 } }, [/^warn files: 60 of 1024/]],
-  ['no descriptors left', { values: { process_open_fds: 65000 } }, [/^fail files: 65000 of 65536/]],
-  ['work that fails', { tasks: [task({ name: 'peers.save', errors: 3, last_error: 'disk full',
-    last_error_at: ago(5) })] }, [/^warn tasks: peers\.save failed recently \(3 of 10 times\): disk full$/]],
-  ['a clock that is ahead', { aheadS: 90 },
-    [/^warn clock: the node's clock is [6-9]\d\.\d s ahead of this machine's clock$/]],
-  ['a clock that is behind', { aheadS: -3600 },
-    [/^warn clock: the node's clock is (359\d|36[0-2]\d)\.\d s behind this machine's clock$/]],
-];
+const ofStore = { check: 'health', component: 'store', problem: 'disk full' };
 
-for (const [name, trouble, want] of troubles) {
+// Each: what the node reports, and the complete output about it.
+for (const [name, items, options, want] of [
+  ['another version', [], { node: { version: '99.0.0' } }, `warn version: this is firn ${version}, the node is firnd 99.0.0`],
+  ['a notice', [finding('notice')], {}, 'warn peers: a peer is slow'],
+  ['a warning', [finding('warning')], {}, 'warn peers: a peer is slow'],
+  ['an error', [finding('error')], {}, 'warn peers: a peer is slow'],
+  ['a critical finding', [finding('critical')], {}, 'fail peers: a peer is slow'],
+  ['a degraded component', [finding('warning', { ...ofStore, ready: true })], {}, 'warn health: store degraded: disk full'],
+  ['a failed component', [finding('critical', { ...ofStore, ready: false })], {}, 'fail health: store failed: disk full'],
+  ['a shortened list', [], { list: { omitted: 1 } }, 'warn findings: the list is incomplete'],
+  ['a check that has not finished', [], { list: { complete: false } }, 'warn findings: the list is incomplete'],
+]) {
   test(`${name} is reported with a hint`, async (t) => {
-    const got = await examine(t, trouble);
-    assert.equal(got.wrong.length, want.length, got.wrong.join('\n'));
-    want.forEach((pattern, i) => assert.match(got.wrong[i], pattern));
-    for (const f of got.found.filter((one) => one.verdict !== 'ok'))
-      assert.ok(f.hint.length > 10, `${f.check}: ${f.hint}`);
-    assert.equal(got.code, got.wrong.some((w) => w.startsWith('fail'))
-      ? code.failed : code.ok);
-    assert.equal(got.err, '');
+    const got = await examine(t, [passed, ...items], options);
+    assert.deepEqual([got.wrong, got.err], [[want], '']);
+    assert.ok(got.found.find((f) => f.verdict !== 'ok').hint.length > 10);
+    assert.equal(got.code, want.startsWith('fail') ? code.failed : code.ok);
+    assert.equal((await got.fake.cli(['doctor', '--strict'])).code, code.failed);
   });
 }
 
-test('old errors, disabled features and pending work cause no warning', async (t) => {
-  const got = await examine(t, {
-    tasks: [task({ errors: 3, last_error: 'disk full', last_error_at: ago(3600) })],
-    discovery: [source('mdns', { state: 'off', enabled: false }),
-      source('dns', { state: 'starting' })],
-    node: { observed_addresses: ['127.0.0.1:8421'] },
-    aheadS: 2,
-  });
-  assert.deepEqual(got.wrong, []);
-  assert.equal(got.text('mdns'), 'disabled by the settings');
-});
-
-test('the network checks are skipped for a node without p2p', async (t) => {
-  const got = await examine(t, { node: { addresses: [],
-    p2p: { enabled: false, state: 'disabled', error: null, listening: [], not_bound: [] } },
-  discovery: [source('mdns', { state: 'off' })], peers: [] });
-  assert.deepEqual(got.wrong, []);
-  assert.match(got.text('p2p'), /disabled by p2p\.enabled/);
-  assert.ok(!got.found.some((f) => ['addresses', 'mdns', 'peers'].includes(f.check)));
-});
-
-test('an older node, or one that refuses, gets the checks that are possible', async (t) => {
-  const fake = await fakeNode(t, {
-    'GET /api/v1/node': { json: { id: 'ab'.repeat(32), version, p2p: [] } },
-    'GET /readyz': problem(500, 'internal', 'it broke'),
-  });
-  const got = await fake.cli(['doctor', '--json']);
-  assert.ok(lines(got.out).some((f) => f.check === 'version' && f.verdict === 'ok'));
-  // Checks without data are neither passed nor failed.
-  assert.ok(!lines(got.out).some((f) => ['http', 'p2p', 'disk'].includes(f.check)));
-
+test('a node that refuses the request fails the command', async (t) => {
   const closed = await fakeNode(t, { 'GET /api/v1/node': problem(403, 'forbidden', 'Access is denied.') });
   const refused = await firn(['doctor', '--json'], { url: closed.url });
   assert.equal(refused.code, code.failed);
   assert.equal(lines(refused.out)[0].text, 'Access is denied.');
 });
 
-test('doctor and status judge a node themselves only if it lacks /findings', async (t) => {
-  for (const [findings, isOlder] of [
-    [problem(404, 'route_not_found', 'there is no such route'), true],
-    [problem(500, 'internal', 'it broke'), false],
-    [problem(404, 'node_not_found', 'attic'), false],
-    [{ text: 'not JSON' }, false],
-  ]) {
-    const fake = await fakeNode(t, {
-      'GET /api/v1/node': { json: healthyNode },
-      'GET /api/v1/findings': findings,
-      'GET /readyz': { type: 'text/plain', text: 'ready\n' },
-    });
+test('doctor and status fail if the node does not report its findings', async (t) => {
+  for (const findings of [problem(404, 'route_not_found', 'there is no such route'), problem(500, 'internal', 'it broke'),
+    { text: 'not JSON' }, { json: {} }]) {
+    const fake = await fakeNode(t, { 'GET /api/v1/node': { json: healthyNode }, 'GET /api/v1/findings': findings });
     const [doctor, status] = [await fake.cli(['doctor', '--json']), await fake.cli(['status'])];
     const verdicts = lines(doctor.out).filter((f) => ['health', 'findings'].includes(f.check));
-    assert.deepEqual(verdicts.map((f) => `${f.verdict} ${f.check}`), [isOlder ? 'ok health' : 'fail findings']);
-    assert.equal(doctor.code, isOlder ? 0 : code.failed);
-    assert.equal(status.code === 0, isOlder, status.err);
+    assert.deepEqual([doctor.code, verdicts.map((f) => `${f.verdict} ${f.check}`)], [code.failed, ['fail findings']]);
+    assert.notEqual(status.code, code.ok);
+    assert.equal(status.out, '');
   }
-});
-
-test('doctor says whether the node verifies signatures, and neither state is a problem', async (t) => {
-  const signatures = async (trust) => {
-    const fake = await fakeNode(t, { 'GET /api/v1/node': { json: healthyNode }, 'GET /api/v1/trust': trust });
-    return lines((await fake.cli(['doctor', '--json'])).out)
-      .filter((f) => f.check.startsWith('sign')).map((f) => `${f.verdict} ${f.check}: ${f.text}`).join('\n');
-  };
-  const publishers = [{ label: 'ci', patterns: ['*'] }];
-  assert.match(await signatures({ json: { publishers, refused: 0 } }),
-    /^ok signatures: the node verifies .*\nok signing: the node trusts publishers \(1\), and refuses nothing$/);
-  assert.match(await signatures({ json: { publishers, refused: 2 } }),
-    /^ok signatures: the node verifies .*\nwarn signing: .*\(2\)$/);
-  assert.match(await signatures({ json: { publishers: [], refused: 0 } }),
-    /^ok signatures: the node does not verify .*trust\.publishers is not set$/);
-  assert.match(await signatures(problem(404, 'not_found', 'No such route.')),
-    /^ok signatures: the node does not verify .*0\.4\.0 or later$/);
-  assert.equal(await signatures(problem(403, 'scope_missing', 'Access is denied.')), '');
 });
 
 // A free port, so that no node is there, and what firn says of this machine.

@@ -479,18 +479,17 @@ test('the messages of concurrent clients do not mix within a line', async () => 
   assert.deepEqual(all.split('\n').sort(), err.repeat(40).split('\n').sort());
 });
 
-test('a failed check of the configurations does not count as a safe result', async (t) => {
+test('a failed check of the losses does not count as a safe result', async (t) => {
   const [self, other] = ['a', 'b'].map((name) => ({ name, id: name.repeat(64), self: name === 'a' }));
   const member = `/api/v1/cluster/members/${other.id}`;
   const fake = await fakeNode(t, {
     'GET /api/v1/cluster': { json: { state: 'member', members: [self, other] } },
-    [`PUT ${member}/drain`]: { json: { state: 'done' } },
-    [`GET ${member}/drain`]: { json: { state: 'done' } },
+    [`PUT ${member}/drain`]: { json: {} },
+    [`GET ${member}/drain`]: problem(500, 'internal', 'The keys cannot be read.'),
     [`DELETE ${member}`]: { status: 204 },
-    'GET /api/v1/configs': problem(500, 'internal', 'The keys cannot be read.'),
   });
-  const drained = await fake.fails(['cluster', 'drain', 'b'], code.failed, /keys cannot be read/);
+  const drained = await fake.fails(['cluster', 'drain', 'b'], code.failed, /has not finished/);
   assert.doesNotMatch(drained.err, /is drained/);
   assert.match((await fake.succeed(['cluster', 'remove', 'b', '--yes'])).err,
-    /could not check whether the cluster loses configurations/);
+    /could not check whether the cluster loses images or configurations/);
 });

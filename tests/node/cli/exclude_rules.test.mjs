@@ -1,5 +1,5 @@
 // Gives generated rules to --exclude and --exclude-from, on a sender and on a receiver. Each path that rsync
-// treats differently must belong to a named class, and the latest release must agree. LISTS and SEED select other rules.
+// treats differently must belong to a named class. LISTS and SEED select other rules.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -7,14 +7,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { code, program } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
 import { random, writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
-const released = releasedPrograms('0.8.0');
 const [SEED, LISTS] = [Number(process.env.SEED ?? 1), Number(process.env.LISTS ?? 25)];
 const OPTIONS = ['--exclude', '--exclude-from'];
 
@@ -167,10 +165,10 @@ async function runRsync(c, list, empty) {
 }
 
 /** { affected: the leaves that the client sends or deletes, or undefined if it refuses the list; err } */
-async function runFirn(node, client, c, option, list, ticket) {
+async function runFirn(node, c, option, list, ticket) {
   const rules = `${option}=${option === '--exclude' ? c.text : list}`;
   const args = c.isReceiver ? ['get', '-q', '--delete', '--dry-run', ticket, '-o', c.target, rules] : ['send', '--json', c.source, rules];
-  const { code: exit, out, err } = await node.cli(args, { client, cwd: c.cwd, env: { PWD: c.cwd } });
+  const { code: exit, out, err } = await node.cli(args, { cwd: c.cwd, env: { PWD: c.cwd } });
   if (exit === code.usage) return { err };
   if (exit === code.notFound && /nothing is left to send/.test(err)) return { affected: new Set(), err };
   assert.equal(exit, code.ok, err);
@@ -179,22 +177,21 @@ async function runFirn(node, client, c, option, list, ticket) {
   return { affected: new Set(paths.map((path) => path.slice('site/'.length)).flatMap((path) => [path, `${path}/`])), err };
 }
 
-test(`the latest release agrees, and each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
-  { skip: released.skip || lacking('rsync') }, async (t) => {
+test(`each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
+  { skip: lacking('rsync') }, async (t) => {
     const node = await Firnd.start(t);
     const [folders, empty, work] = [makeFolders(t), tempDir(t), writeFiles(tempDir(t), { 'site/new': '' })];
     const ticket = await node.output(['send', '-q', 'site'], { cwd: work });
     const [next, list] = [random(SEED), join(work, 'rules')];
     const [counts, faults] = [{}, []];
 
-    function judge(c, option, now, before, theirs) {
+    function judge(c, option, now, theirs) {
       const found = new Set();
       const fault = (what) => faults.push(`${what}: ${option} ${JSON.stringify(c.text)}, in ${c.cwd}, ` +
         `${c.isReceiver ? `get -o ${c.target}` : `send ${c.source}`}`);
       const account = (from, name, what) => name ? found.add(`${from}, ${option}: ${name}`) : fault(`${what}, unlike ${from}`);
       const rules = rulesOf(c.text);
 
-      if (!now.affected !== !before.affected) fault('only one version refuses');
       if (!now.affected) {
         const [reason] = Object.entries(REFUSALS).find(([, when]) => option === '--exclude-from' && rules.some((r) => when(r, c))) ?? [];
         account('rsync', reason && `refuses ${reason}`, 'refused');
@@ -204,7 +201,6 @@ test(`the latest release agrees, and each difference from rsync has a class (SEE
       for (const leaf of c.leaves) {
         const isLeftOut = !now.affected.has(leaf);
         const what = `${leaf} is ${isLeftOut ? 'left out' : 'affected'}`;
-        if (before.affected?.has(leaf) === isLeftOut) fault(`${what}, unlike the latest release`);
         if (theirs?.has(leaf) === isLeftOut) account('rsync', explain(FROM_RSYNC, c, option, leaf, isLeftOut), what);
       }
 
@@ -226,8 +222,8 @@ test(`the latest release agrees, and each difference from rsync has a class (SEE
       const results = await Promise.all([false, true].map(async (isReceiver) => {
         const c = { ...generated, isReceiver };
         const theirs = runRsync(c, list, empty);
-        return Promise.all(OPTIONS.map(async (option) => [...judge(c, option,
-          ...await Promise.all([program, released.firn].map((client) => runFirn(node, client, c, option, list, ticket))), await theirs)]));
+        return Promise.all(OPTIONS.map(async (option) =>
+          [...judge(c, option, await runFirn(node, c, option, list, ticket), await theirs)]));
       }));
       for (const name of new Set(results.flat(2))) counts[name] = (counts[name] ?? 0) + 1;
     }

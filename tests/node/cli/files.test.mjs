@@ -10,11 +10,9 @@ import { joinAll, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, guard, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('0.2.0');
 const scope = fileScope();
 const cwd = tempDir(scope);
 let atlas;
@@ -31,10 +29,8 @@ const fields = async (node, args) =>
 const screenOf = async (node, args, options) =>
   (await node.terminal(args, { columns: 120, ...options })).screen;
 
-async function startMember(name, options) {
-  // At this feature level, a released node can join.
-  const args = [`--node.name=${name}`, ...options ? [] : ['--cluster.max_feature_level=1']];
-  const node = await startNode(scope, { args, cli: { cwd }, ...options });
+async function startMember(name) {
+  const node = await startNode(scope, { name, cli: { cwd } });
   if (atlas === undefined) {
     await node.api('POST', '/cluster');
   } else {
@@ -46,11 +42,7 @@ async function startMember(name, options) {
         await node.isLinkedTo(atlas.id) && await atlas.isLinkedTo(node.id);
     });
   }
-  const scopes = ['operator'];
-  if (options === undefined) {
-    const token = await node.newToken('operator', ...scopes);
-    node.cliOptions.env = { FIRN_TOKEN: token };
-  }
+  node.cliOptions.env = { FIRN_TOKEN: await node.newToken('operator', 'operator') };
   return node;
 }
 
@@ -245,22 +237,4 @@ test('rm lists two folders with one name, and get takes the newer one', async (t
   assert.match(await screenOf(birch, ['rm', 'album']), /\w{12} +5 B +\d+ (s|min) ago +folder +album/);
   assert.equal(await atlas.output(['get', 'album'], { cwd: tempDir(t) }), hashes[1]);
   assert.match((await atlas.cli(['get', hashes[0].slice(0, 12)])).err, /A short hash works only on a node that has/);
-});
-
-test('the commands work with a released node', { skip: released.skip }, async () => {
-  const old = await startMember('cedar', { program: released.firnd });
-  const hash = await atlas.output(['send', '--to', 'cedar', 'photos']);
-  assert.equal((await old.api('GET', `/collections/${hash}`)).bytes, 3145728);
-  // A released node learns the name only some time after the download.
-  await old.succeed(['add', 'photos']);
-  assert.deepEqual((await fields(old, ['ls', '--long'])).map((row) => row.slice(1)),
-    [['3145728', '2', 'complete', 'folder', '', 'photos']]);
-  await assertListsPhotos(old);
-  await old.succeed(['send', 'motd.txt']);
-  assert.equal((await fields(old, ['shares']))[0].at(-1), 'motd.txt');
-  await old.succeed(['shares', '--revoke', 'motd.txt']);
-  assert.equal((await old.succeed(['shares'])).out, '');
-  await old.succeed(['rm', 'motd.txt']);
-  for (const name of ['orig', 'copy']) await old.api('POST', `/blobs?name=${name}`, { body: 'same' });
-  await old.fails(['rm', 'copy'], code.failed, /has other names/);
 });

@@ -17,7 +17,6 @@ import { Client, code, fails, firn, program, start, succeed } from '../lib/cli.m
 import { startWithSecret, untilNodes } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { HOST, LISTEN, noHost } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { scoped, tempDir } from '../lib/scope.mjs';
 import { listen } from '../lib/server.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
@@ -26,7 +25,6 @@ import { until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
 const TYPE = 'application/vnd.firn.sparse';
-const released = releasedPrograms('0.2.0');
 
 // A disk that begins and ends with a hole, and has written zeros and a single zero block.
 const DATA = 3 * MiB;
@@ -246,19 +244,6 @@ test('holes survive TLS', { skip: noHost }, async (t) => {
   await Firnd.start(t, { dir: first.dir, args: [LISTEN] });
   await roundTrip(t, { url: `https://${HOST}:8420`, env: { FIRN_TOKEN } });
 });
-
-test('released nodes work as the target and as the entry of --node', { skip: released.skip },
-  async (t) => {
-    const [old, recent] = await startWithSecret(t, { name: 'old', program: released.firnd }, 'recent');
-    await recent.connect(old.peer);
-    const hashes = new Set([(await old.addBytes(disk)).hash]);
-    for (const [entry, target] of [[old, 'recent'], [recent, 'old']]) {
-      await untilNodes(entry, 2);
-      const options = { url: entry.url(''), env: { FIRN_TOKEN: await operator(entry) } };
-      hashes.add(await roundTrip(t, options, '--node', target));
-    }
-    assert.equal(hashes.size, 1);
-  });
 
 test('the node refuses malformed sparse uploads', async (t) => {
   const node = await Firnd.start(t, { args: ['--blobs.max_size=1MiB'] });

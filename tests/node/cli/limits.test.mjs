@@ -6,7 +6,6 @@ import { test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('ceilings are shown, set, taken back', async (t) => {
@@ -69,14 +68,6 @@ test('what makes no sense is refused, and nothing is done', async (t) => {
     assert.equal((await node.cli(['limits', ...bad])).code, code.usage, bad.join(' '));
   }
   assert.equal((await node.cli(['limits', '--upload', '999GB/s'])).code, code.usage);
-});
-
-const released = releasedPrograms('0.2.0');
-
-test('a released node is reported as too old for slow mode', { skip: released.skip }, async (t) => {
-  const node = await Firnd.start(t, { program: released.firnd });
-  await node.fails(['limits', '--slow-mode', 'on'], code.usage,
-    /^firn: The node is too old for .*\n +Upgrade the node/);
 });
 
 test('the schedule is filled, shown, emptied', async (t) => {

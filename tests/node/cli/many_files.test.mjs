@@ -10,13 +10,11 @@ import { code, fails } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BATCH_BLOB_MAX = 256 << 10;
-const released = releasedPrograms('0.2.0');
 
 /** Returns a directory with the folder "many", which has a file for each content. */
 function makeFolder(t, contents) {
@@ -188,9 +186,9 @@ test('batches work through --node', async (t) => {
   assert.ok(await requests(birch) < 100);
 });
 
-test('a released node gets a request for each file', { skip: released.skip }, async (t) => {
-  const [a, b] = await Promise.all([1, 2].map(() => Firnd.start(t, { program: released.firnd })));
-  const [from, to] = [makeFolder(t, randomFiles(20, 20_000)), tempDir(t)];
-  await b.succeed(['get', await a.output(['send', '-q', 'many'], { cwd: from })], { cwd: to });
-  assertSame(from, to);
+test('a token that may only write adds a folder', async (t) => {
+  const node = await Firnd.start(t);
+  const [cwd, env] = [makeFolder(t, randomFiles(20, 20_000)), { FIRN_TOKEN: await node.newToken('job', 'blobs:write') }];
+  const hash = await node.output(['add', '-q', 'many'], { cwd, env });
+  assert.equal((await node.api('GET', `/collections/${hash}`)).items.filter((it) => it.held).length, 20);
 });

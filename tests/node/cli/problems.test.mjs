@@ -25,7 +25,7 @@ function exitCode({ code: name, status }) {
 
 const DIAL = 'peer 3d0711c295 at 192.0.2.7:8421: cannot connect: dial 3d0711c295 (/iroh-bytes/4)';
 
-// Details as released nodes send them. For other codes the fake node sends the generic detail.
+// Details as the node sends them. For other codes the fake node sends the generic detail.
 const details = {
   invalid_request: 'the name must have 1 to 64 bytes',
   partial_upload: 'Content-Range is bytes 0-9/20',
@@ -196,7 +196,7 @@ test('errors of passwords and logins name the user, the role and the remedy', as
     /blobs:write.*\n +The role operator has this scope.*\n.*stored login; `firn logout`/, { env });
 });
 
-test('a problem states its cause in fields, which the client prefers to the sentence', async (t) => {
+test('a problem states its cause in fields, so the client needs no particular sentence', async (t) => {
   const node = await Firnd.start(t);
   const problemOf = async (method, path, options) => (await node.call(method, `/api/v1${path}`, options)).body;
   const headers = { authorization: `Bearer ${await node.newToken('reader', 'node:read')}` };

@@ -10,7 +10,6 @@ import { test } from 'node:test';
 
 import { code, fails, program, start } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -18,7 +17,6 @@ const SMALL = 100_000;
 const LARGE = 2_000_000;
 const TOTAL = 30 * SMALL + LARGE;
 const OVERHEAD = 1_000_000; // bound of the bytes that the client reads from libraries and settings
-const released = releasedPrograms('0.2.0');
 
 /** A folder "tree" with a cache of its own. The node has no Unix socket, like a remote one. */
 function makeTree(t, node) {
@@ -185,13 +183,4 @@ test('after kill -9 during an update, the name keeps its version and the same co
       assert.equal(await named(), hash);
     });
   }
-});
-
-test('a released node gets the files that it has lost', { skip: released.skip }, async (t) => {
-  const node = await Firnd.start(t, { program: released.firnd });
-  const { store, assertStored } = makeTree(t, node);
-  const { hash } = await store();
-  assertRead(await store(), 0);
-  await removeFolders(node, hash);
-  await assertStored(await store());
 });

@@ -43,32 +43,28 @@ test('status reports failed components', async (t) => {
     'GET /api/v1/storage': { json: { used: 0, free: 0 } },
     'GET /api/v1/transfers/stats': { json: {} },
     'GET /api/v1/transfers': { json: { items: [], next: null } },
-    'GET /readyz': { status: 503, type: 'text/plain',
-      text: '[+]loop ok\n[-]store failed: the disk is gone\u001b[2J\n[!]p2p degraded: slow\n' },
+    'GET /api/v1/findings': { json: { items: [{ component: 'store', problem: 'the disk is gone\u001b[2J', ready: false },
+      { component: 'p2p', problem: 'slow', ready: true }] } },
   });
   const { out } = await fake.cli(['status', '-q']);
   assert.equal(out, 'attic is failing: store: the disk is gone\\x1B[2J; p2p: slow ' +
     '(`firn doctor` explains it)\n');
 });
 
-test('status counts the queue without listing it, unless the node is older', async (t) => {
-  const transfers = ['running', 'queued', 'queued', 'queued', 'paused', 'paused'].map((state) => ({ state }));
-  for (const [counts, filter] of [[{ running: 1, queued: 3, paused: 2 }, 'running'], [undefined, null]]) {
-    const filters = [];
-    const fake = await fakeNode(t, {
-      'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
-      'GET /api/v1/storage': { json: { used: 0, free: 0 } },
-      'GET /api/v1/transfers/stats': { json: { counts } },
-      'GET /api/v1/transfers': (request, response) => {
-        const state = new URL(request.url, 'http://localhost').searchParams.get('state');
-        filters.push(state);
-        fake.answer(response, { json: { items: transfers.filter((x) => x.state === (state ?? x.state)), next: null } });
-      },
-      'GET /readyz': { type: 'text/plain', text: '[+]loop ok\n' },
-    });
-    assert.match((await fake.cli(['status'])).out, /1 running, 3 waiting, 2 paused/);
-    assert.deepEqual(filters, [filter]);
-  }
+test('status counts the queue without listing it', async (t) => {
+  const filters = [];
+  const fake = await fakeNode(t, {
+    'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
+    'GET /api/v1/findings': { json: { items: [] } },
+    'GET /api/v1/storage': { json: {} },
+    'GET /api/v1/transfers/stats': { json: { counts: { running: 1, queued: 3, paused: 2 } } },
+    'GET /api/v1/transfers': (request, response) => {
+      filters.push(new URL(request.url, 'http://localhost').searchParams.get('state'));
+      fake.answer(response, { json: { items: [{ state: 'running' }], next: null } });
+    },
+  });
+  assert.match((await fake.cli(['status'])).out, /1 running, 3 waiting, 2 paused/);
+  assert.deepEqual(filters, ['running']);
 });
 
 test('prune deletes cached files, and with --untagged also untagged files', async (t) => {

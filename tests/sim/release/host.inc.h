@@ -25,8 +25,7 @@ static void update_offer(const struct sim_world *w, struct sim_host *h)
         .settle_ms = r->current > 0 ? r->release.plan.settle_ms : 0,
         .release = r->release.hash,
         .wants_watch = release_is_watched(&r->release),
-        .wants_heartbeat = r->release.state == RELEASE_RUNNING,
-        .has_fallbacks = true};
+        .wants_heartbeat = r->release.state == RELEASE_RUNNING};
     for (size_t i = 0; i < r->len; i++)
         if (config_record_is_fallback(r, &r->at[i].hash))
             h->offer.fallbacks[h->offer.fallbacks_len++] = r->at[i].hash;

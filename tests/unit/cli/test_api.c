@@ -42,16 +42,6 @@ TEST(api, only_a_listed_problem_is_an_absence)
     CHECK(!is_absent(NODE, 200, PROBLEM("kv_not_found"), absent));
 }
 
-TEST(api, unsupported_means_an_unknown_route_or_parameter)
-{
-    const char *const *absent = API_ABSENT(API_UNSUPPORTED);
-
-    CHECK(is_absent(NODE, 404, PROBLEM("route_not_found"), absent));
-    CHECK(is_absent(NODE, 400, UNKNOWN_PARAMETER, absent));
-    CHECK(!is_absent(NODE, 400, PROBLEM("invalid_request"), absent));
-    CHECK(!is_absent(NODE, 404, PROBLEM("kv_not_found"), absent));
-}
-
 TEST(api, the_error_of_a_proxy_is_no_absence)
 {
     static const long statuses[] = {400, 401, 403, 404, 405, 410,
@@ -59,7 +49,7 @@ TEST(api, the_error_of_a_proxy_is_no_absence)
     static const char *const bodies[] = {
         "<html></html>", "{}", PROBLEM("kv_not_found"),
         PROBLEM("route_not_found"), UNKNOWN_PARAMETER};
-    const char *const *absent = API_ABSENT("kv_not_found", API_UNSUPPORTED);
+    const char *const *absent = API_ABSENT("kv_not_found");
 
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         for (size_t j = 0; j < sizeof bodies / sizeof *bodies; j++) {
@@ -74,6 +64,5 @@ TEST(api, a_request_without_a_response_is_no_absence)
 {
     for (int e = ERR_OK; e < ERR_COUNT; e++)
         CHECK(!api_is_absent(&(struct cli){0}, (enum err)e,
-                             API_ABSENT("kv_not_found", API_UNSUPPORTED),
-                             NULL));
+                             API_ABSENT("kv_not_found"), NULL));
 }

@@ -58,20 +58,6 @@ TEST(when, what_is_no_time_is_refused)
     CHECK_EQ_U64(ms, 7);
 }
 
-TEST(when, http_dates_are_read)
-{
-    uint64_t ms = 0;
-
-    CHECK(when_parse_http("Fri, 20 Nov 2026 10:11:12 GMT", &ms));
-    CHECK_EQ_U64(ms, 1795169472000);
-    CHECK(when_parse_http("Thu, 01 Jan 1970 00:00:00 GMT", &ms));
-    CHECK_EQ_U64(ms, 0);
-    CHECK(!when_parse_http("Fri, 20 Foo 2026 10:11:12 GMT", &ms));
-    CHECK(!when_parse_http("Fri, 20 anF 2026 10:11:12 GMT", &ms));
-    CHECK(!when_parse_http("Friday, 20-Nov-26 10:11:12 GMT", &ms));
-    CHECK(!when_parse_http("", &ms));
-}
-
 TEST(when, ago_is_a_duration_and_never_negative)
 {
     char text[CLOCK_RFC3339_SIZE], out[HUMAN_SIZE];
