@@ -7,7 +7,8 @@ Include arrows point down (docs/internals/architecture.md); the core does not
 include the fleet; a foreign library is spoken to in its own place only;
 dangerous calls are not made; what a header declares is explained there; only
 server/fleet/hosts merges the state of hosts; the client discards the error of a
-request only in a hint; nothing names the machine it was written on.
+request only in a hint; no file is named `legacy`; nothing names the machine it
+was written on.
 """
 import os
 import re
@@ -720,6 +721,15 @@ def check_conflict_markers(tree):
                          "a marker of a merge conflict")
 
 
+def check_legacy_files(tree):
+    """No code exists only for older programs. A reader of stored data is named
+    after its format."""
+    for path in tree.texts:
+        if os.path.basename(path).partition(".")[0] == "legacy":
+            tree.problem(path, 1, "no code is kept only for older programs; "
+                         "see CONTRIBUTING.md")
+
+
 def check_names(tree):
     """A struct is found by its name, so no two have the same."""
     places: dict[str, str] = {}
@@ -776,7 +786,8 @@ def report_longest(tree):
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes, check_security_page,
           check_page_paths, check_anchors, check_links, check_places,
-          check_host_sources, check_discarded_errors, check_conflict_markers]
+          check_host_sources, check_discarded_errors, check_conflict_markers,
+          check_legacy_files]
 
 
 def main(argv):

@@ -95,6 +95,12 @@ class Lint(unittest.TestCase):
                       "a.cmake:2: a marker of a merge conflict")
         self.passes({"docs/a.md": "Heading\n=======\n"})
 
+    def test_a_file_named_legacy(self):
+        for path in ("cli/legacy.c", "web/src/legacy.js",
+                     "tests/node/legacy.test.mjs"):
+            self.sees({path: ""}, f"{path}:1: no code is kept only for older")
+        self.passes({"p2p/base/legacy_dns.c": ""})
+
     def test_only_the_view_reads_the_sources_of_hosts(self):
         for name in ("node_is_online", "presence_get", "label_keys_find",
                      "catalogue_node_labels", "fleet_view_is_complete",
