@@ -369,7 +369,7 @@ bool authors_is_omitted(const struct doc *doc, const struct node_id *author,
 {
     const struct docs *d = doc->docs;
 
-    return docs_is_light(d, NULL) && !d->feeds.wants_fleet &&
+    return docs_is_consumer(d, NULL) && !d->feeds.wants_fleet &&
            !node_id_equal(author, &d->cfg.self) &&
            authors_is_of_consumer(doc, author, key);
 }

@@ -327,7 +327,7 @@ static void on_round_time(struct timer *t, void *arg)
     (void)t;
     for (size_t i = 0; i < d->len; i++) {
         partners_round(d->at[i]);
-        if (!docs_is_light(d, NULL))
+        if (!docs_is_consumer(d, NULL))
             authors_sync(d->at[i]);
         value_index_drop(&d->at[i]->values);
         signers_write_links(d->at[i]);

@@ -76,8 +76,8 @@ enum doc_role {
     DOC_ROLE_CONSUMER
 };
 
-/* The member list, as far as authors.h needs it. The functions get docs_config.access_arg, and must
- * not call back. */
+/* The member list, as far as authors.h and light.h need it. The functions get docs_config.access_arg,
+ * and must not call back. Call docs_check_access() when a role may have changed. */
 struct docs_roles {
     enum doc_role (*get)(const struct node_id *id, void *arg);
     bool (*has_consumers)(void *arg);
@@ -86,6 +86,9 @@ struct docs_roles {
     /* This consumer has sent an entry that it may not write. */
     void (*refused)(const struct node_id *consumer, enum entry_fault why,
                     void *arg);
+    /* Choose a consumer's upstream; a higher `attempt` gives the next. False if none is online. */
+    bool (*choose_upstream)(unsigned attempt, struct node_id *out, void *arg);
+    size_t (*count_members)(void *arg); /* including consumers */
 };
 
 /* A peer is about to read a document whose id it knows, or to write it. */

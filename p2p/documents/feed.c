@@ -41,7 +41,7 @@ static bool is_allowed(const struct doc_feed *f)
     const struct docs *d = f->docs;
 
     if (d->quic == NULL || d->is_changing ||
-        !docs_is_light(d, is_upstream(f) ? NULL : &f->peer) ||
+        !docs_is_consumer(d, is_upstream(f) ? NULL : &f->peer) ||
         docs_is_consumer(d, is_upstream(f) ? &f->peer : NULL))
         return false;
     for (size_t i = 0; i < d->len; i++)
@@ -186,7 +186,7 @@ static void enqueue_for_all(struct docs *d, struct slice frame)
 {
     struct doc_feed *f;
 
-    if (docs_is_light(d, NULL))
+    if (docs_is_consumer(d, NULL))
         enqueue(&d->feeds.upstream, frame);
     for (size_t it = 0;
          (f = map_next(&d->feeds.subscribers, &it, NULL)) != NULL;)
@@ -203,7 +203,8 @@ void feeds_put(struct doc *doc, const struct doc_entry *e, struct slice content,
     struct live_msg m;
 
     if (doc->shared == NULL ||
-        (docs_is_light(d, NULL) ? from != NULL : d->feeds.subscribers.len == 0))
+        (docs_is_consumer(d, NULL) ? from != NULL
+                                   : d->feeds.subscribers.len == 0))
         return;
     m.kind = LIVE_PUT;
     m.doc = doc->row.id;
@@ -391,15 +392,15 @@ static bool choose_upstream(const struct docs *d, struct node_id *out)
     void *arg = d->cfg.access_arg;
 
     if (fs->failures == 0)
-        return fs->ops->choose_upstream(0, out, arg);
-    return fs->ops->choose_upstream(fs->failures - 1, out, arg) &&
+        return d->cfg.roles->choose_upstream(0, out, arg);
+    return d->cfg.roles->choose_upstream(fs->failures - 1, out, arg) &&
            (!node_id_equal(out, &fs->upstream.peer) ||
-            fs->ops->choose_upstream(fs->failures, out, arg));
+            d->cfg.roles->choose_upstream(fs->failures, out, arg));
 }
 
 static bool lacks_upstream(const struct docs *d)
 {
-    return d->quic != NULL && !d->is_changing && docs_is_light(d, NULL) &&
+    return d->quic != NULL && !d->is_changing && docs_is_consumer(d, NULL) &&
            d->feeds.dial == NULL && d->feeds.upstream.conn == NULL;
 }
 
@@ -497,22 +498,10 @@ bool docs_is_loading_fleet(struct docs *d)
 
 /* ---- all feeds ---------------------------------------------------------*/
 
-void docs_enable_light(struct docs *d, const struct docs_light_ops *ops)
-{
-    d->feeds.ops = ops;
-}
-
-bool docs_is_light(const struct docs *d, const struct node_id *id)
-{
-    return d->feeds.ops != NULL &&
-           d->feeds.ops->is_light(id != NULL ? id : &d->cfg.self,
-                                  d->cfg.access_arg);
-}
-
 size_t docs_count_fleet(const struct docs *d)
 {
-    return docs_is_light(d, NULL)
-               ? d->feeds.ops->count_members(d->cfg.access_arg)
+    return docs_is_consumer(d, NULL)
+               ? d->cfg.roles->count_members(d->cfg.access_arg)
                : 0;
 }
 

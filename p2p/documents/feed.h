@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "crypto/id.h"
 #include "documents/light.h"
 #include "quic/framing.h"
 
@@ -40,8 +41,7 @@ struct doc_feed {
 };
 
 struct feeds {
-    const struct docs_light_ops *ops; /* may be NULL */
-    struct list pending;              /* feeds with something to send */
+    struct list pending; /* feeds with something to send */
     struct timer *flush;
     uint64_t next_flush_ms; /* the earliest, by the loop's clock */
 

@@ -26,7 +26,7 @@ static bool is_public(const struct docs *d, const struct node_id *doc)
 bool members_skips_gossip(const struct doc *doc, const struct node_id *id)
 {
     return (doc->shared != NULL || is_public(doc->docs, &doc->row.id)) &&
-           docs_is_light(doc->docs, id);
+           docs_is_consumer(doc->docs, id);
 }
 
 /* This node may have become a light consumer, or may have ceased to be one. */
@@ -118,7 +118,7 @@ void members_round(struct docs *d)
     uint64_t n = 0;
 
     while ((at = map_next(&d->members, &it, NULL)) != NULL)
-        if ((docs_is_light(d, NULL) || !docs_is_light(d, &at->id)) &&
+        if ((docs_is_consumer(d, NULL) || !docs_is_consumer(d, &at->id)) &&
             rng_below(++n) == 0)
             chosen = at;
     if (chosen != NULL && !d->feeds.upstream.is_subscribed)

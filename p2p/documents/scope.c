@@ -89,19 +89,19 @@ enum err scope_add(struct sync_scope *s, const struct node_id *author)
 struct sync_scope *scope_new(const struct doc *doc, const struct node_id *peer)
 {
     const struct docs *d = doc->docs;
-    bool is_light = docs_is_light(d, NULL),
-         is_peer_light = docs_is_light(d, peer);
+    bool is_consumer = docs_is_consumer(d, NULL),
+         is_peer_consumer = docs_is_consumer(d, peer);
     struct sync_scope *s;
     const void *author;
     enum err e = ERR_OK;
     size_t it = 0;
 
-    if ((!is_light && !is_peer_light) || doc->shared == NULL ||
+    if ((!is_consumer && !is_peer_consumer) || doc->shared == NULL ||
         doc->authors.state != DOC_AUTHORS_COMPLETE ||
         feeds_carries_fleet(d, peer) || (s = calloc(1, sizeof *s)) == NULL)
         return NULL;
-    if (is_light != is_peer_light)
-        e = scope_add(s, is_light ? &d->cfg.self : peer);
+    if (is_consumer != is_peer_consumer)
+        e = scope_add(s, is_consumer ? &d->cfg.self : peer);
     while (e == ERR_OK && map_next(&doc->authors.ids, &it, &author) != NULL)
         if (!docs_is_consumer(d, author) && !purge_is_removed(d, author))
             e = scope_add(s, author);

@@ -46,24 +46,6 @@ static void report_refusal(const struct node_id *consumer, enum entry_fault why,
                          entry_fault_text(why));
 }
 
-const struct docs_roles node_doc_roles = {.get = get_role,
-                                          .has_consumers = has_consumers,
-                                          .choose_full_member =
-                                              choose_full_member,
-                                          .refused = report_refusal};
-
-/* ---- light consumers ----------------------------------------------------*/
-
-struct docs_source {
-    struct fleet_source source;
-    struct docs *docs;
-};
-
-static bool is_light(const struct node_id *id, void *arg)
-{
-    return node_is_light(arg, id);
-}
-
 static bool choose_upstream(unsigned attempt, struct node_id *out, void *arg)
 {
     return node_upstream(arg, attempt, out);
@@ -75,6 +57,21 @@ static size_t count_members(void *arg)
 
     return members_len(n->cluster.now->members);
 }
+
+const struct docs_roles node_doc_roles = {.get = get_role,
+                                          .has_consumers = has_consumers,
+                                          .choose_full_member =
+                                              choose_full_member,
+                                          .refused = report_refusal,
+                                          .choose_upstream = choose_upstream,
+                                          .count_members = count_members};
+
+/* ---- the fleet view -----------------------------------------------------*/
+
+struct docs_source {
+    struct fleet_source source;
+    struct docs *docs;
+};
 
 static void set_view_open(struct fleet_source *s, bool is_open)
 {
@@ -90,10 +87,6 @@ static bool is_view_loading(struct fleet_source *s)
 
 enum err node_light_docs_open(struct node *n)
 {
-    static const struct docs_light_ops ops = {.is_light = is_light,
-                                              .count_members = count_members,
-                                              .choose_upstream =
-                                                  choose_upstream};
     struct docs_source *s = malloc(sizeof *s);
 
     if (s == NULL)
@@ -101,7 +94,6 @@ enum err node_light_docs_open(struct node *n)
     *s = (struct docs_source){
         .source = {.set_open = set_view_open, .is_loading = is_view_loading},
         .docs = n->docs};
-    docs_enable_light(n->docs, &ops);
     fleet_view_add(n, &s->source);
     return ERR_OK;
 }

@@ -10,6 +10,6 @@ extern const struct docs_roles node_doc_roles;
 
 struct node;
 
-/* Enable light consumers in n->docs, and add the documents to the fleet view. ERR_NOMEM */
+/* Add the documents to the fleet view. ERR_NOMEM */
 ERR_RESULT enum err node_light_docs_open(struct node *n);
 void node_light_docs_close(struct node *n);

@@ -65,9 +65,11 @@ void __wrap_partners_sweep_soon(struct docs *d)
 {
 }
 
-static bool is_light(const struct node_id *id, void *arg)
+static enum doc_role get_role(const struct node_id *id, void *arg)
 {
-    return node_id_equal(id, &fuzz_key(FUZZ_SELF)->id) == run.is_consumer;
+    return node_id_equal(id, &fuzz_key(FUZZ_SELF)->id) == run.is_consumer
+               ? DOC_ROLE_CONSUMER
+               : DOC_ROLE_FULL;
 }
 
 static bool choose_upstream(unsigned attempt, struct node_id *out, void *arg)
@@ -145,8 +147,8 @@ static void check_feed(struct docs *d, struct slice bytes, size_t piece)
 
 static void check_role(bool is_consumer, struct slice bytes, size_t piece)
 {
-    static const struct docs_light_ops ops = {
-        .is_light = is_light, .choose_upstream = choose_upstream};
+    static const struct docs_roles roles = {.get = get_role,
+                                            .choose_upstream = choose_upstream};
     static const struct docs_consumer_key keys[] = {{"@/state", 256}, {NULL}};
     static const struct docs_shared shared = {.name = "state",
                                               .consumer_keys = keys};
@@ -155,6 +157,7 @@ static void check_role(bool is_consumer, struct slice bytes, size_t piece)
 
     d = (struct docs){.cfg = {.loop = fuzz_loop(),
                               .self = fuzz_key(FUZZ_SELF)->id,
+                              .roles = &roles,
                               .shared = &shared,
                               .shared_len = 1},
                       .quic = (struct quic *)&mock,
@@ -164,7 +167,6 @@ static void check_role(bool is_consumer, struct slice bytes, size_t piece)
                             .doc = {.docs = &d, .shared = shared.name}};
     partners_init(&run.doc.partners);
     REQUIRE_OK(feeds_init(&d));
-    docs_enable_light(&d, &ops);
     check_feed(&d, bytes, piece);
     check_feed(&d, bytes, 0);
     /* On a busy machine, the consumer may have dialled again. */

@@ -38,11 +38,20 @@ static void count_refusal(const struct node_id *consumer, enum entry_fault why,
     refusals++;
 }
 
-/* The nodes have no gossip neighbours, so entries move only by sync_pair(). */
+static bool choose_no_upstream(unsigned attempt, struct node_id *out, void *arg)
+{
+    return false;
+}
+
+/* The nodes have no gossip neighbours and no feeds, so entries move only by sync_pair(). */
 static void open_nodes(enum doc_role role_of_c)
 {
-    static const struct docs_roles ops = {get_role, has_consumers,
-                                          choose_full_member, count_refusal};
+    static const struct docs_roles ops = {
+        .get = get_role,
+        .has_consumers = has_consumers,
+        .choose_full_member = choose_full_member,
+        .refused = count_refusal,
+        .choose_upstream = choose_no_upstream};
 
     world_open(&world);
     world.roles = &ops;
