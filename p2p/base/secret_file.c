@@ -5,8 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/text.h"
-
 static enum err fail_with_errno(struct errmsg *em)
 {
     int failure = errno;
@@ -30,12 +28,8 @@ enum err secret_file_read(int fd, bool is_line, char *out, size_t size,
     out[len] = '\0';
     if (n < 0 && (errno != EAGAIN || len == 0))
         return fail_with_errno(em);
-    if (text_is_utf16(out, len)) {
-        err_set(em, "is encoded in UTF-16. Save it as UTF-8.");
-        return ERR_PARSE;
-    }
     if (strlen(out) != len) {
-        err_set(em, "contains binary data.");
+        err_set(em, "contains binary data. Save it as UTF-8.");
         return ERR_PARSE;
     }
     if (n == 1 && !(is_line && c == '\n')) {

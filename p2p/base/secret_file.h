@@ -13,8 +13,8 @@
 /* Read `fd` to its end or, with `is_line`, to the end of the first line and no further. `out`
  * receives a string without a byte order mark and without line ends at its end; the string may be
  * empty. The caller wipes `out`, also after a failure. `em` receives a predicate whose subject is
- * the input, such as "is encoded in UTF-16. Save it as UTF-8." `*had_mark` says whether a mark was removed.
- *   ERR_PARSE      the input is UTF-16, or contains a NUL
+ * the input, such as "is too long." `*had_mark` says whether a mark was removed.
+ *   ERR_PARSE      the input contains a NUL, as UTF-16 does
  *   ERR_TOO_LARGE  the input and its NUL exceed `size` bytes
  * Other errors are those of read(2), and set errno. */
 ERR_RESULT enum err secret_file_read(int fd, bool is_line, char *out,

@@ -145,17 +145,6 @@ static size_t dropped_len(const char *text)
     return 0;
 }
 
-bool text_is_utf16(const char *bytes, size_t len)
-{
-    if (len < 4)
-        return false;
-    if (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0)
-        return true;
-    return (bytes[0] == '\0') != (bytes[1] == '\0') &&
-           (bytes[0] == '\0') == (bytes[2] == '\0') &&
-           (bytes[1] == '\0') == (bytes[3] == '\0');
-}
-
 enum err pasted_clean(const char *text, char *out, size_t size)
 {
     size_t len = 0;

@@ -40,9 +40,6 @@ unsigned word_distance(const char *a, const char *b);
  * `text`.
  *   ERR_TOO_LARGE  the result and its NUL exceed `size` bytes */
 ERR_RESULT enum err pasted_clean(const char *text, char *out, size_t size);
-/* True if the bytes begin with a UTF-16 byte order mark, or with two ASCII characters in UTF-16.
- * Windows PowerShell writes such files. */
-bool text_is_utf16(const char *bytes, size_t len);
 
 /* Remove the spaces at both ends of `label`, which is "KEY=VALUE" or "KEY", and around
  * its first "=".

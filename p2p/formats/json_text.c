@@ -308,8 +308,7 @@ static void read_head(struct json_lines *j, struct slice *in, bool is_last)
         j->head[j->head_len++] = *in->ptr++;
     if (j->head_len < sizeof j->head && !is_last)
         return;
-    j->is_utf16 = text_is_utf16((const char *)j->head, j->head_len);
-    if (j->head_len >= 3 && memcmp(j->head, "\xef\xbb\xbf", 3) == 0)
+    if (j->head_len == 3 && memcmp(j->head, "\xef\xbb\xbf", 3) == 0)
         j->head_at = 3;
     j->place = PLACE_START;
 }
@@ -351,7 +350,7 @@ size_t json_lines_convert(struct json_lines *j, struct slice *in, bool is_last,
 
     if (j->place == PLACE_HEAD)
         read_head(j, in, is_last);
-    while (len < cap && j->place != PLACE_HEAD && !j->is_utf16) {
+    while (len < cap && j->place != PLACE_HEAD) {
         int c = DROP;
         size_t plain;
 

@@ -46,12 +46,11 @@ enum json_step json_scan_byte(struct json_scan *s, int c);
  * The objects are not validated. A broken one ends where the next line begins another, so that it
  * costs only itself. */
 struct json_lines {
-    bool is_list;  /* the input began with a list */
-    bool is_utf16; /* the input is not UTF-8, and is dropped */
+    bool is_list; /* the input began with a list */
 
     /* private */
     int place;
-    uint8_t head[4]; /* the first bytes */
+    uint8_t head[3]; /* the first bytes, which may be a byte order mark */
     size_t head_len, head_at;
     size_t matched, replayed; /* bytes of the beginning of a page */
     uint64_t depth;

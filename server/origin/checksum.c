@@ -285,10 +285,6 @@ enum err checksum_find(const char *sums, size_t len, const char *path,
     struct sums_search search = {0};
     enum err e;
 
-    if (text_is_utf16(sums, len)) {
-        err_set(em, "the sums file is in UTF-16; it must be in UTF-8");
-        return ERR_PARSE;
-    }
     search_sums(&search, sums, len, path);
     /* The sums file of "latest.img" often has the name under which the file was built. */
     if (search.rank == 0 && !search.has_several_names) {

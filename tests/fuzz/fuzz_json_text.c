@@ -45,7 +45,7 @@ static uint64_t convert(const uint8_t *data, size_t len, size_t step)
         while ((got = json_lines_convert(&j, &in, at == len, out, step)) > 0)
             for (size_t i = 0; i < got; i++)
                 sum = (sum ^ out[i]) * UINT64_C(0x100000001b3) + 1;
-        if (in.len > 0 && !j.is_utf16)
+        if (in.len > 0)
             abort();
     } while (at < len);
     return sum + json_lines_is_open(&j);

@@ -747,17 +747,7 @@ static enum err read_lines(struct lines *l, struct slice in, bool is_last)
             at = to + 1;
         }
     }
-    return e == ERR_OK && l->input.is_utf16 ? ERR_UNSUPPORTED : e;
-}
-
-static void reply_unread(struct call *c, enum err e)
-{
-    if (e == ERR_UNSUPPORTED)
-        reply_invalid(c, "",
-                      "the body is UTF-16 text; convert it to UTF-8, or use "
-                      "`firn docs import`");
-    else
-        reply_err(c, e, SUBJECT_NODE, NULL);
+    return e;
 }
 
 static size_t take(struct call *c, const char *bytes, size_t len)
@@ -774,7 +764,7 @@ static size_t take(struct call *c, const char *bytes, size_t len)
         e = read_lines(l, (struct slice){(const uint8_t *)bytes, len}, false);
     post_batch(l);
     if (e != ERR_OK)
-        reply_unread(c, e);
+        reply_err(c, e, SUBJECT_NODE, NULL);
     return len;
 }
 
@@ -802,7 +792,7 @@ static void end(struct call *c)
     if (e == ERR_OK && !l->has_posted && l->batch == NULL)
         e = begin_batch(l, 0);
     if (e != ERR_OK) {
-        reply_unread(c, e);
+        reply_err(c, e, SUBJECT_NODE, NULL);
         return;
     }
     post_batch(l);

@@ -154,7 +154,7 @@ test('a password or token may have a byte order mark and any line end', async (t
   const owner = asOwner(node);
   const password = 'correct horse battery';
   for (const [input, message] of [
-    ['', /first line of standard input/], [Buffer.from(`\ufeff${password}\n`, 'utf16le'), /UTF-16/], ['x'.repeat(5000), /too long/],
+    ['', /first line of standard input/], [Buffer.from(`\ufeff${password}\n`, 'utf16le'), /UTF-8/], ['x'.repeat(5000), /too long/],
   ])
     assert.match((await firn(['passwd'], { ...owner, input })).err, message);
   await succeed(['passwd'], { ...owner, input: `\ufeff${password}\r\n\r\n` });

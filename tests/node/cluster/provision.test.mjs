@@ -40,8 +40,8 @@ describe('provisioning', { concurrency: 3 }, () => {
       assert.doesNotMatch(out + err, /cluster new|may write/, `${args}`);
     }
     writeFileSync(file, `\ufeff${printed}`, 'utf16le');
-    await joinState(node, 'joining', /UTF-16/);
-    assert.match((await node.cli(['cluster', 'join', '--code-file', file])).err, /UTF-16/);
+    await joinState(node, 'joining', /UTF-8/);
+    assert.match((await node.cli(['cluster', 'join', '--code-file', file])).err, /UTF-8/);
     writeFileSync(file, printed.slice(0, 60));
     await joinState(node, 'joining', /not a complete invitation/);
     writeFileSync(file, `\ufeff${'# a long comment\r\n'.repeat(200)}${printed.trim()} # for a year\r\n`);

@@ -55,8 +55,7 @@ test('documents with their values', async (t) => {
     await check(`\n{\n${good}\n{"key":"a","value":null}\n{"key":"b","value":no}`, { k: '1' }, [2, 5, 6]);
     await check(`[5, {"key":"a"}, ${good},`, { k: '1' }, [1, 2, 4]);
     const { status, body } = await post(await newDoc(), Buffer.from(`\ufeff${good}`, 'utf16le'));
-    assert.equal(status, 400);
-    assert.match(body.detail, /UTF-16/);
+    assert.deepEqual([status, body.written], [422, 0]);
   });
 
   await t.test('the client imports an object of any length', async () => {
