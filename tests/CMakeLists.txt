@@ -8,7 +8,6 @@
 #   quick   scripts/test --quick
 #   rest    scripts/test runs it only with --rest or --all
 #   tsan    runs threads, and so also under ThreadSanitizer
-#   older   some of its tests need a release before the latest: scripts/check-release older
 #   ci      .ci/run runs it under ASan
 #   asan_suffices   it checks nothing more without ASan, so .ci/run does not repeat it
 

@@ -218,7 +218,7 @@ test('the last member applies a change that it rolled back once the others are r
   assert.equal((await a.api('GET', '/config')).trouble, null);
 });
 
-test('values as people type them are listed as typed, and apply on every member', async (t) => {
+test('values as people type them reach every member in canonical form', async (t) => {
   const a = await startNode(t, { discovery: ['exchange'], args: ['--node.labels=site = berlin'] });
   const b = await startNode(t, { discovery: ['exchange'], args: ['--node.labels=site=berlin'] });
   await formCluster([b, a]);
@@ -230,7 +230,7 @@ test('values as people type them are listed as typed, and apply on every member'
   await holds([a, b], 'store.quota', '1953125000KiB'); // the last of the five writes
   const { items } = await a.api('GET', '/cluster/settings');
   assert.deepEqual(items.map((item) => `${item.label} ${item.value}`),
-    ['1h 30m', 'Off', '1.5 MiB/s', 'WARN', '2TB'].map((value) => `site=berlin ${value}`));
+    ['90m', 'false', '1536KiB', 'warn', '2TB'].map((value) => `site=berlin ${value}`));
   await holds([a, b], 'images.grace', '90m');
   await holds([a, b], 'limits.upload', '1536KiB');
 
