@@ -450,6 +450,21 @@ static void print_cluster(const json_t *cluster)
     }
 }
 
+/* Without the verdict, a member that is refused for its version would only seem offline. */
+static void print_outdated(const json_t *findings)
+{
+    const json_t *f;
+    size_t i;
+
+    json_array_foreach(json_object_get(findings, "items"), i, f)
+    {
+        if (strcmp(api_str(f, "code"), "members_outdated") != 0)
+            continue;
+        fputs("           warning: ", stdout);
+        term_line(stdout, api_str(f, "text"));
+    }
+}
+
 static enum err print_status(const struct cli *c, const struct status *s)
 {
     const json_t *peers = json_object_get(s->node, "peers");
@@ -482,6 +497,8 @@ static enum err print_status(const struct cli *c, const struct status *s)
         fputs("nodes      ", stdout);
         nodes_print_summary(json_object_get(s->members, "items"));
     }
+    if (verdict == NULL)
+        print_outdated(s->findings);
     if (s->rollout != NULL) {
         fputs("rollout    ", stdout);
         term_line(stdout, api_str(s->rollout, "problem"));
