@@ -761,12 +761,9 @@ static void gather_links(struct core *c, struct record_links *b)
     b->uptime_s = (c->now - c->started_ms) / 1000;
     b->blobs = c->blobs;
     b->bytes = c->told_bytes = c->bytes;
-    b->has_room = true;
     /* The placement of every version skips a node without free space. */
     b->room = c->is_disk_stalled ? 0 : c->room;
-    b->has_used = true;
     b->used = c->used;
-    b->has_cache = true;
     b->cache = c->cache;
     b->services = (struct slice){c->services.ptr, c->services.len};
     memcpy(b->site, c->site, sizeof b->site);

@@ -389,52 +389,61 @@ static bool carries_blobs(const char *alpn)
            strstr(alpn, "/firn/blobs/") == alpn;
 }
 
-void link_opened(struct conn *c, void *arg)
+/* A control connection is not affected, because it shows whether the member has been upgraded. */
+static bool is_of_outdated_member(const struct peers *p, const struct conn *c)
 {
-    struct peers *p = arg;
-    bool is_self = node_id_equal(conn_peer(c), &p->cfg.key->id);
-    bool is_outdated;
-    struct link *l;
+    return p->cfg.members != NULL && strcmp(conn_alpn(c), NODE_ALPN) != 0 &&
+           core_is_outdated(p->core, conn_peer(c));
+}
 
-    if (is_self && strcmp(conn_alpn(c), NODE_ALPN) != 0)
-        return;
+/* Returns false if the connection was closed, or needs no link. */
+static bool admit_conn(struct peers *p, struct conn *c)
+{
     if (!p->is_online && p->is_loaded) {
         conn_close(c, NODE_CLOSE_BYE, "");
-        return;
+        return false;
     }
     if (core_is_banned(p->core, conn_peer(c))) {
         conn_close(c, NODE_CLOSE_BANNED, node_close_text(NODE_CLOSE_BANNED));
-        return;
+        return false;
     }
     if (!conn_was_dialled(c) && core_is_consumer(p->core, conn_peer(c)) &&
         !consumer_may_connect(conn_alpn(c))) {
         refuse_consumer(p, c, "connect");
         conn_close(c, CONSUMER_CLOSE_DENIED,
                    "a consumer may not use this protocol");
-        return;
+        return false;
     }
     /* join.c has its own rules, and the connection ends with the answer. */
     if (strcmp(conn_alpn(c), JOIN_ALPN) == 0)
-        return;
+        return false;
     if (strcmp(conn_alpn(c), NODE_ALPN) == 0 && !conn_was_dialled(c) &&
         strangers_is_refused(p, conn_peer(c))) {
         conn_close(c, NODE_CLOSE_REMOVED, STRANGERS_REASON);
-        return;
+        return false;
     }
     if (strcmp(conn_alpn(c), NODE_ALPN) == 0 && conn_was_dialled(c) &&
         cluster_is_foreign(p, conn_peer(c))) {
         conn_close(c, NODE_CLOSE_REMOVED, "it is not a member of this cluster");
-        return;
+        return false;
     }
-    /* A control connection shows whether the member has been upgraded. Tickets keep working. */
-    is_outdated = strcmp(conn_alpn(c), NODE_ALPN) != 0 &&
-                  p->cfg.members != NULL &&
-                  core_is_outdated(p->core, conn_peer(c));
-    if (is_outdated && !carries_blobs(conn_alpn(c))) {
+    /* Tickets keep working. */
+    if (is_of_outdated_member(p, c) && !carries_blobs(conn_alpn(c))) {
         conn_close(c, NODE_CLOSE_OUTDATED,
                    node_close_text(NODE_CLOSE_OUTDATED));
-        return;
+        return false;
     }
+    return true;
+}
+
+void link_opened(struct conn *c, void *arg)
+{
+    struct peers *p = arg;
+    bool is_self = node_id_equal(conn_peer(c), &p->cfg.key->id);
+    struct link *l;
+
+    if ((is_self && strcmp(conn_alpn(c), NODE_ALPN) != 0) || !admit_conn(p, c))
+        return;
     l = new_link(p, c);
     if (l == NULL) {
         conn_close(c, NODE_CLOSE_BYE, err_text(ERR_NOMEM));
@@ -450,8 +459,9 @@ void link_opened(struct conn *c, void *arg)
         return;
     }
     /* The other protocols have rules of their own, and the core need not know. */
-    if (is_outdated || (cluster_is_foreign(p, &l->id) &&
-                        (l->is_node || core_peer(p->core, &l->id) == NULL))) {
+    if (is_of_outdated_member(p, c) ||
+        (cluster_is_foreign(p, &l->id) &&
+         (l->is_node || core_peer(p->core, &l->id) == NULL))) {
         l->is_applicant = l->is_stranger = l->is_node;
         return;
     }

@@ -269,23 +269,16 @@ enum err record_write_links(struct buf *b, const struct record_links *l)
         field_put_varint(&w, link->since_s);
         field_put_u8(&w, link->path);
     }
-    if (l->has_room) {
-        field_put_varint(&w, l->room);
-        field_put_text(&w, l->site, strlen(l->site));
-    }
-    if (l->has_room && l->has_used) {
-        /* The highest level that the node supports, and that it allows; 0.9.0 reads both. */
-        field_put_varint(&w, FEATURE_LEVEL);
-        field_put_varint(&w, FEATURE_LEVEL);
-        field_put_varint(&w, l->used);
-        if (l->services.len > 0 || l->has_cache) {
-            assert(l->services.len <= RECORD_SERVICES_MAX);
-            field_put_varint(&w, l->services.len);
-            field_put_bytes(&w, l->services.ptr, l->services.len);
-        }
-        if (l->has_cache)
-            put_cache(&w, &l->cache);
-    }
+    field_put_varint(&w, l->room);
+    field_put_text(&w, l->site, strlen(l->site));
+    /* The highest level that the node supports, and that it allows; 0.9.0 reads both. */
+    field_put_varint(&w, FEATURE_LEVEL);
+    field_put_varint(&w, FEATURE_LEVEL);
+    field_put_varint(&w, l->used);
+    assert(l->services.len <= RECORD_SERVICES_MAX);
+    field_put_varint(&w, l->services.len);
+    field_put_bytes(&w, l->services.ptr, l->services.len);
+    put_cache(&w, &l->cache);
     return field_end(&w);
 }
 
@@ -310,7 +303,6 @@ static bool read_links(struct cursor *c, const struct record *r,
                        struct record_links *out)
 {
     uint64_t interval_s, count, level, len;
-    bool has_services;
 
     if (!read_names(c, out->name, out->agent) ||
         !cursor_varint(c, &out->uptime_s) || !cursor_varint(c, &out->blobs) ||
@@ -324,25 +316,12 @@ static bool read_links(struct cursor *c, const struct record *r,
             return false;
     out->interval_s = (uint32_t)interval_s;
     out->len = (size_t)count;
-    /* Later versions may append something else. */
-    out->has_room = cursor_varint(c, &out->room) && field_name(c, out->site);
-    if (!out->has_room) {
-        out->room = 0;
-        out->site[0] = '\0';
-    }
-    out->has_used = out->has_room && cursor_varint(c, &level) &&
-                    cursor_varint(c, &level) && cursor_varint(c, &out->used);
-    if (!out->has_used)
-        out->used = 0;
-    has_services = out->has_used &&
-                   field_number(c, RECORD_SERVICES_MAX, &len) &&
-                   cursor_slice(c, (size_t)len, &out->services);
-    if (!has_services)
-        out->services = (struct slice){0};
-    out->has_cache = has_services && read_cache(c, &out->cache);
-    if (!out->has_cache)
-        out->cache = (struct cache_stats){0};
-    return true;
+    return cursor_varint(c, &out->room) && field_name(c, out->site) &&
+           cursor_varint(c, &level) && cursor_varint(c, &level) &&
+           cursor_varint(c, &out->used) &&
+           field_number(c, RECORD_SERVICES_MAX, &len) &&
+           cursor_slice(c, (size_t)len, &out->services) &&
+           read_cache(c, &out->cache);
 }
 
 enum err record_read_links(const struct record *r, struct record_links *out)
@@ -368,6 +347,6 @@ bool record_has_stall(const struct record *links)
     uint64_t flags;
 
     cursor_init(&c, links->body, links->body_len);
-    return read_links(&c, links, &fields) && fields.has_cache &&
-           cursor_varint(&c, &flags) && (flags & FLAG_DISK_STALLED) != 0;
+    return read_links(&c, links, &fields) && cursor_varint(&c, &flags) &&
+           (flags & FLAG_DISK_STALLED) != 0;
 }

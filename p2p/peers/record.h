@@ -108,17 +108,13 @@ struct record_links {
                             RECORD_TTL_MAX_S */
     size_t len;          /* at most RECORD_MAX_LINKS */
     struct record_link links[RECORD_MAX_LINKS];
-    /* Nodes of before do not say these. */
-    bool has_room;
     uint64_t room; /* bytes that it can still take */
     char site[NODE_NAME_MAX +
               1];  /* where it stands, by its labels; "": not told */
-    bool has_used; /* needs `has_room` */
     uint64_t used; /* bytes, as store_used() */
     /* The names of its services, which this folder does not interpret. At most
-     * RECORD_SERVICES_MAX bytes, borrowed from the body; needs `has_used`. */
+     * RECORD_SERVICES_MAX bytes, borrowed from the body. */
     struct slice services;
-    bool has_cache; /* needs `has_used` */
     struct cache_stats cache;
 };
 

@@ -12,7 +12,7 @@ struct buf;
 struct core;
 struct record;
 
-/* Append the flag to a link record's body that has every optional field.
+/* Append the flag to a link record's body.
  * ERR_NOMEM, ERR_TOO_LARGE */
 ERR_RESULT enum err record_write_stall(struct buf *body);
 bool record_has_stall(const struct record *links);

@@ -134,9 +134,8 @@ static enum err add_publisher(struct maker *m, const struct records_entry *r)
     v->is.uptime_s = l->uptime_s;
     v->is.blobs = l->blobs;
     v->is.bytes = l->bytes;
-    v->is.has_room = l->has_room;
+    v->is.has_space_figures = true;
     v->is.room = l->room;
-    v->is.has_used = l->has_used;
     v->is.used = l->used;
     memcpy(v->is.site, l->site, sizeof v->is.site);
     v->is.heard_ms = age_of(m, r->made_ms);

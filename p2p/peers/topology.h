@@ -46,11 +46,11 @@ struct topology_node {
     char name[NODE_NAME_MAX + 1];    /* "" unknown */
     char version[NODE_NAME_MAX + 1]; /* agent; "" unknown */
     uint64_t uptime_s, blobs, bytes; /* from its last record, as the next */
-    bool has_room, has_used;
-    uint64_t used;                /* bytes, as store_used() */
-    uint64_t room;                /* bytes that it can still take */
-    char site[NODE_NAME_MAX + 1]; /* "" unknown */
-    uint64_t heard_ms;            /* age of its record; 0: none */
+    bool has_space_figures;          /* the next three fields are known */
+    uint64_t used;                   /* bytes, as store_used() */
+    uint64_t room;                   /* bytes that it can still take */
+    char site[NODE_NAME_MAX + 1];    /* "" unknown */
+    uint64_t heard_ms;               /* age of its record; 0: none */
 };
 
 struct topology_link {

@@ -66,7 +66,7 @@ static enum err add_node(struct topology_job *t,
         shown.role = h.role == HOST_CONSUMER ? "consumer" : "member";
         memcpy(shown.is.name, h.name, sizeof h.name);
         /* Transfers know the site of a running node only from its link record. */
-        if (node->has_room || node->state == TOPOLOGY_LOST)
+        if (node->has_space_figures || node->state == TOPOLOGY_LOST)
             memcpy(shown.is.site, h.site, sizeof h.site);
     }
     if (ARRAY_GROW(t->nodes, t->nodes_len, t->nodes_cap) != ERR_OK)
@@ -141,9 +141,9 @@ static json_t *topology_node(const struct shown_node *shown)
         "uptime_s", json_figure(shown->has_figures, n->uptime_s), "blobs",
         json_figure(shown->has_figures, n->blobs), "bytes",
         json_figure(shown->has_figures, n->bytes), "free",
-        json_figure(n->has_room, n->room), "used",
-        json_figure(n->has_used, n->used), "site", json_text(n->site), "role",
-        shown->role, "departure", shown->departure);
+        json_figure(n->has_space_figures, n->room), "used",
+        json_figure(n->has_space_figures, n->used), "site", json_text(n->site),
+        "role", shown->role, "departure", shown->departure);
 }
 
 static json_t *topology_link(const struct topology_link *l, uint64_t wall_ms)

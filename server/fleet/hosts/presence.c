@@ -219,12 +219,12 @@ static void read_link_record(struct presence_slot *s, const struct node *n,
         return;
     s->seq = r->seq;
     copy_identity(&s->entry, links.name, links.agent);
-    s->entry.has_free_bytes = links.has_room;
+    s->entry.has_free_bytes = true;
     s->entry.free_bytes = links.room;
-    s->entry.is_almost_full = links.has_used && links.room < links.used / 19;
+    s->entry.is_almost_full = links.room < links.used / 19;
     s->entry.is_stalled = links.room == 0 && record_has_stall(&r->record);
     memcpy(s->entry.site, links.site, sizeof links.site);
-    s->entry.has_cache = links.has_cache;
+    s->entry.has_cache = true;
     s->entry.cache = links.cache;
     s->entry.cache_ms =
         clock_wall_ms() - sub_or_zero(loop_now_ms(n->loop), r->made_ms);

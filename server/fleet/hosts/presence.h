@@ -32,7 +32,7 @@ struct presence_entry {
     bool is_almost_full; /* less than 5 % of its capacity is free; not saved */
     bool is_stalled;     /* its disk is not responding; not saved */
     char site[NODE_NAME_MAX + 1]; /* "": none; not saved */
-    bool has_cache; /* its link record has the figures; not saved */
+    bool has_cache;               /* there is a link record; not saved */
     struct cache_stats cache;
     uint64_t cache_ms; /* when `cache` was published; local wall clock */
 };

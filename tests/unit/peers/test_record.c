@@ -250,14 +250,15 @@ TEST(record, no_byte_of_it_can_be_changed)
     buf_clear(&b);
 }
 
-TEST(record, room_and_site_are_read_if_they_are_told)
+TEST(record, the_figures_after_the_links_are_required)
 {
     static struct record_links l = {.name = "attic",
-                                    .agent = "firn/1",
                                     .interval_s = 5,
                                     .site = "berlin",
-                                    .has_room = true,
-                                    .room = 52 * UINT64_C(1073741824)};
+                                    .room = 52 * UINT64_C(1073741824),
+                                    .used = 7000,
+                                    .services = {(const uint8_t *)"db vm ", 6},
+                                    .cache = {1, 2, 3, 4, UINT64_MAX, 6}};
     static struct record_links got;
     struct record r = {.key.kind = RECORD_LINKS};
     struct buf b;
@@ -267,55 +268,12 @@ TEST(record, room_and_site_are_read_if_they_are_told)
     r.body = b.ptr;
     r.body_len = b.len;
     CHECK_OK(record_read_links(&r, &got));
-    CHECK(got.has_room);
-    CHECK_EQ_U64(got.room, l.room);
+    CHECK(got.room == l.room && got.used == l.used);
     CHECK_STR(got.site, "berlin");
-    /* As a node of before wrote it, and with a part of both. */
-    for (size_t cut = 1; cut <= strlen("berlin") + 6; cut++) {
-        r.body_len = b.len - cut;
-        CHECK_OK(record_read_links(&r, &got));
-        CHECK(!got.has_room && got.room == 0);
-        CHECK_STR(got.site, "");
-    }
-    /* The used space follows the feature level, and is optional too. */
-    l.used = 7000;
-    for (int has_used = 0; has_used <= 1; has_used++) {
-        l.has_used = has_used;
-        b.len = 0;
-        CHECK_OK(record_write_links(&b, &l));
-        r.body = b.ptr;
-        r.body_len = b.len;
-        CHECK_OK(record_read_links(&r, &got));
-        CHECK(got.has_used == l.has_used);
-        CHECK_EQ_U64(got.used, has_used ? 7000 : 0);
-        CHECK_EQ_U64(got.services.len, 0);
-    }
-    /* The names of services come next. A truncated list counts as absent. */
-    l.services = (struct slice){(const uint8_t *)"db vm ", 6};
-    b.len = 0;
-    CHECK_OK(record_write_links(&b, &l));
-    r.body = b.ptr;
-    r.body_len = b.len;
-    CHECK_OK(record_read_links(&r, &got));
-    CHECK(got.services.len == 6 && memcmp(got.services.ptr, "db vm ", 6) == 0);
-    r.body_len--;
-    CHECK_OK(record_read_links(&r, &got));
-    CHECK(got.has_used && got.services.len == 0 && !got.has_cache);
-    /* The cache follows the services, even if there are none. */
-    l.has_cache = true;
-    l.cache = (struct cache_stats){1, 2, 3, 4, UINT64_MAX, 6};
-    for (l.services.len = 0; l.services.len <= 6; l.services.len += 6) {
-        b.len = 0;
-        CHECK_OK(record_write_links(&b, &l));
-        r.body = b.ptr;
-        r.body_len = b.len;
-        CHECK_OK(record_read_links(&r, &got));
-        CHECK(got.has_cache && got.services.len == l.services.len);
-        CHECK_MEM(&got.cache, sizeof got.cache, &l.cache, sizeof l.cache);
-        r.body_len--;
-        CHECK_OK(record_read_links(&r, &got));
-        CHECK(!got.has_cache && got.cache.hits == 0);
-    }
+    CHECK_MEM(got.services.ptr, got.services.len, "db vm ", 6);
+    CHECK_MEM(&got.cache, sizeof got.cache, &l.cache, sizeof l.cache);
+    while (r.body_len-- > 0)
+        CHECK_ERR(record_read_links(&r, &got), ERR_PROTO);
     buf_clear(&b);
 }
 

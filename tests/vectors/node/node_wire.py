@@ -344,6 +344,10 @@ def addresses_bytes(f: Fields) -> bytes:
             list_bytes(f["addresses"], address))
 
 
+# What follows the links: room, site, two levels, used, services, and six figures of the cache.
+FIGURES = bytes([0, 0, 6, 6, 0, 0]) + bytes(6)
+
+
 def links_bytes(f: Fields) -> bytes:
     def link(item: Fields) -> bytes:
         return (bytes.fromhex(item["to"]) +
@@ -351,7 +355,7 @@ def links_bytes(f: Fields) -> bytes:
                 bytes([item["path"]]))
     return (text(f["name"]) + text(f["agent"]) +
             b"".join(varint(f[n]) for n in NODE_NUMBERS) +
-            list_bytes(f["links"], link))
+            list_bytes(f["links"], link) + FIGURES)
 
 
 def record_bytes(key: Key, kind: int, seq: int, ttl_s: int,
@@ -373,6 +377,13 @@ def read_links(r: Reader, origin: str) -> Fields:
         "name": r.text(), "agent": r.text(), "uptime_s": r.varint(),
         "blobs": r.varint(), "bytes": r.varint(), "interval_s": r.varint(7200)}
     f["links"] = r.items(lambda: read_link(r))
+    r.varint()
+    r.text()
+    for _ in range(3):
+        r.varint()
+    r.take(r.varint())
+    for _ in range(6):
+        r.varint()
     if f["interval_s"] == 0 or any(x["to"] == origin for x in f["links"]):
         raise Wrong("links")
     return f
@@ -651,14 +662,13 @@ def lenient_records(records: list[Fields]
                list_bytes(["0.0.0.0:1", "224.0.0.1:2", "192.0.2.7:0",
                            "255.255.255.255:3", "[ff02::1]:4", "[::]:5"] +
                           a["body"]["addresses"], address))
-    later = bytearray(bytes.fromhex(b["body_hex"]))
-    later[-1] = 2
+    links = bytes.fromhex(b["body_hex"]).removesuffix(FIGURES)
     return [
         ("addresses_appended", A, 1, bytes.fromhex(a["body_hex"]) + b"new",
          a["body"]),
         ("addresses_useless_ones", A, 1, useless, a["body"]),
-        ("links_appended", A, 2, bytes(later) + b"\7\7", b["body"]),
-        ("links_path_9", A, 2, bytes(later[:-1]) + b"\x09",
+        ("links_appended", A, 2, links + FIGURES + b"\7\7", b["body"]),
+        ("links_path_9", A, 2, links[:-1] + b"\x09" + FIGURES,
          b["body"] | {"links": [b["body"]["links"][0],
                                 b["body"]["links"][1] | {"path": 0}]}),
     ]
