@@ -589,11 +589,13 @@ test('a wrong name, path, option or login is reported, and leaves nothing behind
   assert.deepEqual(readdirSync(cwd), []);
 });
 
+const FAKE_REVISION = { revision: 1, hash: 'a'.repeat(64), kind: 'folder', instance: 'abcdef', fallbacks: [] };
+
 /** A node whose configuration "x" has these entries, and serves `content` for each file. */
 async function serveEntries(t, items, content, routes = {}) {
   const fake = await fakeNode(t, {
     'GET /api/v1/configs/x': (request, response, url) => {
-      const reply = () => fake.answer(response, { json: { revision: 1, hash: 'a'.repeat(64), kind: 'folder' } });
+      const reply = () => fake.answer(response, { json: FAKE_REVISION });
       setTimeout(reply, url.searchParams.has('wait') ? 100 : 0);
     },
     'GET /api/v1/configs/x/content': { json: { items, next: null } },
@@ -658,7 +660,7 @@ test('a proxy that responds in place of the node causes no deletion, and no repo
     let delivered = 0;
     const fake = await serveEntries(t, [], '', {
       'GET /api/v1/configs/x': (request, response, url) => url.searchParams.has('wait') ||
-        fake.answer(response, fromNode({ json: { revision: 1, hash: 'a'.repeat(64), kind: 'folder', files } })),
+        fake.answer(response, fromNode({ json: { ...FAKE_REVISION, files } })),
       'GET /api/v1/configs/x/content': (request, response) => fake.answer(response, lists.shift() ?? fromNode(list)),
       'POST /api/v1/configs/x/followers': (request, response) =>
         fake.answer(response, reports.shift() ?? (delivered++, fromNode({ status: 204 }))),
@@ -681,17 +683,17 @@ test('an earlier revision is applied only if the leader confirms it', async (t) 
   for (const [revision, confirmed, exit, out] of [
     [5, false, code.ok, '5\n'], [4, false, code.failed, ''], [4, true, code.ok, '4\n'],
   ]) {
-    current = { revision, confirmed, hash: `${revision}`.repeat(64), kind: 'folder' };
+    current = { ...FAKE_REVISION, revision, confirmed, hash: `${revision}`.repeat(64) };
     const got = await fake.cli(['follow', 'x', 'conf.d', '--once', '-q'], { cwd });
     assert.deepEqual([got.code, got.out], [exit, out], got.err);
   }
 });
 
-test('a node without configurations ends the follower', async (t) => {
+test('a node that lacks the route ends the follower', async (t) => {
   const fake = await fakeNode(t);
   const got = await within(STEP_MS, 'firn follow ends',
     fake.cli(['follow', 'x', 'conf.d'], { cwd: tempDir(t) }));
-  assert.match(got.err, /older release.*Upgrade/);
+  assert.match(got.err, /does not support this request/);
   assert.equal(got.code, code.failed);
 });
 

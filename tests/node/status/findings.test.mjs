@@ -183,10 +183,11 @@ test('a replica whose download was cancelled', async (t) => {
   const { hash } = await source.api('PUT', '/images/os/1', { body: randomBytes(4 << 20) });
   const target = await admit(source, await startNode(t, { name: 'cellar', args: ['--limits.download=16KiB'] }));
   await source.api('PUT', '/images/os/1/placement', { json: { replicas: 2 } });
-  const { id } = await until('the download runs', async () =>
-    (await target.api('GET', '/transfers?state=running')).items.find((it) => it.hash === hash));
-  await target.api('DELETE', `/transfers/${id}`);
-  await untilFinding(source, 'replica_failed', /^the download of os:1 has failed on cellar$/);
+  await until('the node reports the cancellation, and has not tried again yet', async () => {
+    for (const { id } of (await target.api('GET', '/transfers?state=running')).items.filter((it) => it.hash === hash))
+      await target.call('DELETE', `/api/v1/transfers/${id}`);
+    return (await findingsOf(source)).some((it) => it.code === 'replica_failed' && it.text === 'the download of os:1 has failed on cellar');
+  });
 });
 
 test('a join that waits, a join for another cluster, and a removal', async (t) => {
