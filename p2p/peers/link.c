@@ -26,6 +26,8 @@
 #define IN_MAX (2 * NODE_FRAME_MAX)
 /* Of so many dials from a leaf to a silent member, one does not depend on a ping. */
 #define FULL_DIAL_EVERY 16
+/* A close code of the other protocols. After any other code, Raft would dial again without a backoff. */
+#define CLOSE_NOT_A_MEMBER 1
 
 static const char too_slow[] = "it does not read the data sent to it";
 
@@ -429,8 +431,7 @@ static bool admit_conn(struct peers *p, struct conn *c)
     }
     /* Tickets keep working. */
     if (is_of_outdated_member(p, c) && !carries_blobs(conn_alpn(c))) {
-        conn_close(c, NODE_CLOSE_OUTDATED,
-                   node_close_text(NODE_CLOSE_OUTDATED));
+        conn_close(c, CLOSE_NOT_A_MEMBER, node_close_text(NODE_CLOSE_OUTDATED));
         return false;
     }
     return true;

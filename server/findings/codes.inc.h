@@ -130,7 +130,8 @@ FINDING(MEMBERS_ABSENT, "members_absent", SEVERITY_NOTICE, "cluster",
         "Members are ephemeral or not yet connected", "Wait for them.",
         .cli = OFFLINE, .page = "nodes")
 FINDING(MEMBERS_OUTDATED, "members_outdated", SEVERITY_WARNING, "cluster",
-        "Members run an older version", "Upgrade them.", .page = "nodes")
+        "Members run an older version",
+        "Upgrade those nodes, permanent full members first.", .page = "nodes")
 FINDING(MEMBER_STALLED, "member_stalled", SEVERITY_ERROR, "replicas",
         "A member's disk is not responding",
         "Repair that disk, or stop that node.", .page = "nodes")

@@ -293,9 +293,9 @@ test('cluster prepare writes private files, and never overwrites them', async (t
   assert.equal(readFileSync(join(dir, 'founder'), 'utf8'), before);
 
   const empty = tempDir(t);
-  const long = `--address=${'a'.repeat(60)}.example`;
+  const long = `--address=${'a'.repeat(60)}.${'b'.repeat(30)}.example`;
   for (const wrong of [['--expires=0'], ['--expires=9999d'], ['--address=a b'], ['--address=a:0'],
-    ['--address=10.0.0.256'], ['--name='], [long, long]]) {
+    ['--address=10.0.0.256'], ['--name='], [long, long, long]]) {
     assert.equal((await firn(['cluster', 'prepare', ...wrong, empty])).code, code.usage, `${wrong}`);
   }
   assert.deepEqual(readdirSync(empty), []);
