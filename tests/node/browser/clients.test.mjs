@@ -143,7 +143,7 @@ test('files and folders cross the clients', { skip: missing || lacking('unzip') 
           assert.deepEqual(filesIn(dir), filesIn(item.dir));
         });
 
-  /** A ticket as iroh and older nodes make it. */
+  /** A ticket as iroh makes it. */
   async function sendUnnamed(item) {
     const { hash } = JSON.parse(await from.node.output(['send', '--json', item.name], { cwd: item.dir }));
     return from.node.ticket(hash, { sequence: true });
@@ -181,7 +181,7 @@ test('files and folders cross the clients', { skip: missing || lacking('unzip') 
   await t.test('the page sends small files in a batch, or singly if the batch fails', async (tt) => {
     const batches = '**/blob-batch?*';
     for (const [name, respond] of [['batch', (route) => route.continue()],
-      ['no batch', (route) => route.fulfill({ status: 404, json: { code: 'route_not_found' } })]]) {
+      ['no batch', (route) => route.fulfill({ status: 413 })]]) {
       const item = makeItem(tt, name, true);
       const dir = tempDir(tt);
       let seen = 0;

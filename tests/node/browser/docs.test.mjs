@@ -6,7 +6,7 @@ import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, ove
   press } from '../lib/browser.mjs';
 import { FakeDoc, author, docId, docsRoutes } from '../lib/fake_docs.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
-import { eventStream, fakeNode } from '../lib/fake_node.mjs';
+import { eventStream, fakeNode, findings, noEvents } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -24,11 +24,11 @@ async function start(t, docs, routes = {}) {
   const none = { json: { items: [], next: null } };
   const fake = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
-    'GET /api/v1/findings': { json: { items: [], next: null } },
+    'GET /api/v1/findings': findings(),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
-    'GET /api/v1/blobs': none,
     'GET /api/v1/transfers': none,
-    'GET /api/v1/events': (request, response) => { eventStream(response); },
+    'GET /api/v1/events': (request, response, url) =>
+      (url.searchParams.has('wait') ? fake.answer(response, noEvents) : eventStream(response)),
     'GET /api/v1/peers': { json: { items: [peer(1), peer(2, { name: evil })], next: null } },
     'GET /api/v1/docs/node-state/entries': none,
     'GET /api/v1/authors': { json: { items: [{ id: author, default: true }] } },
@@ -173,22 +173,6 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     await card(page).locator('pre').getByText('theirs').waitFor();
   });
 
-  await t.test('a new one, for which a node of 0.6.0 removes others only after a confirmation', async () => {
-    await press(page, 'New key');
-    await page.fill('#new-key', 'a');
-    await page.fill('#new-value', 'all');
-    await press(card(page), 'Save');
-    const dialog = page.locator('dialog');
-    await dialog.getByText('a/2').waitFor();
-    await press(dialog, 'Cancel');
-    assert.equal(text('a/2'), 'two');
-    await press(card(page), 'Save');
-    await press(dialog, 'Write, and remove them');
-    await card(page).locator('form').waitFor({ state: 'detached' });
-    await key(page, 'a/1').waitFor({ state: 'detached' });
-    assert.deepEqual([text('a'), text('a/2')], ['all', undefined]);
-  });
-
   await t.test('any bytes, from a file', async () => {
     const buffer = Buffer.from([0, 1, 2, 255]);
     await press(page, 'New key');
@@ -199,7 +183,6 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     assert.ok(notes.entries.get('file').value.equals(buffer));
   });
 
-  page.complaints = page.complaints.filter((c) => !c.includes('status of 409'));
   assertRefusedOnly(page, 412);
 });
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow,
   poorContrast, setHidden } from '../lib/browser.mjs';
-import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
+import { eventStream, fakeNode, findings, noEvents, problem } from '../lib/fake_node.mjs';
 import { nodeNetwork as network, readyz } from '../lib/fake_network.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -12,7 +12,7 @@ const byte = (n) => n.toString(16).padStart(2, '0').repeat(32);
 const evil = '<img src=x onerror=alert(1)>';
 
 const node = {
-  id: byte(174), name: `attic ${evil}`, version: '0.1.0', state: 'running',
+  id: byte(174), name: `attic ${evil}`, version: '0.10.0', state: 'running',
   addresses: ['192.0.2.7:8421', '[2001:db8::7]:8421'], ...network,
   http: '127.0.0.1:8420', data_dir: '/var/lib/firn', uptime_s: 3723,
   started: '2026-11-20T10:11:12.345Z', ticket: 'node' + 'abc2'.repeat(40),
@@ -50,18 +50,20 @@ async function fake(t, routes = {}) {
   const streams = new Set();
   const it = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
-    'GET /api/v1/findings': { json: { items: [], next: null } },
+    'GET /api/v1/findings': findings(),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/files': (request, response, url) => it.answer(response, { json: {
       items: blobs.filter(({ hash }) => url.searchParams.get('hashes')?.includes(hash) ?? true), next: null } }),
     [`GET /api/v1/files/${byte(1)}`]: { json: { ...blobs[0], holders: [] } },
-    [`GET /api/v1/blobs/${byte(1)}/ticket`]: { json: { ticket: `blob${'abc2'.repeat(40)}` } },
+    [`GET /api/v1/blobs/${byte(1)}/ticket`]: { json: { ticket: `blob${'abc2'.repeat(40)}`, readers: 'anyone', expires: null } },
+    ...Object.fromEntries(blobs.map(({ hash }) => [`GET /api/v1/files/${hash}/holds`, { json: { holds: [] } }])),
     ...Object.fromEntries(blobs.map(({ hash }) => [`GET /api/v1/blobs/${hash}/status`, { json: { names: [] } }])),
     'GET /api/v1/transfers': { json: { items: transfers, next: null } },
-    'GET /api/v1/events': (request, response) => {
+    'GET /api/v1/events': (request, response, url) => {
+      if (url.searchParams.has('wait')) return it.answer(response, noEvents);
       const stream = eventStream(response);
       streams.add(stream);
-      response.on('close', () => streams.delete(stream));
+      return response.on('close', () => streams.delete(stream));
     },
     ...routes,
   });

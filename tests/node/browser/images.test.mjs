@@ -8,7 +8,6 @@ import { cellsOf, freedText, isProtected, isSignedChannel, latestOf, nextVersion
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
-import { problem } from '../lib/fake_node.mjs';
 import { compress, contentOf, digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
@@ -278,15 +277,6 @@ test('the page Images', { skip: missing }, async (t) => {
     await dialog.getByText('The channel has moved since this dialog was opened').waitFor();
     await confirm('Cancel');
     assert.equal(await target(), '5');
-
-    // A node without the route offers the lower versions.
-    await page.route('**/image-history/*', (request) => request.fulfill(problem(404, 'route_not_found', 'no such route')));
-    await page.reload();
-    assert.equal(await open(), '1');
-    await confirm('Roll back');
-    assert.equal(await target(), '1');
-    assert.equal(await row('→').count(), 0);
-    await page.unroute('**/image-history/*');
     await goTo(page, 'Images');
   });
 

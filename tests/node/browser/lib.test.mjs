@@ -28,7 +28,7 @@ import { describeProblem } from '../../../web/src/lib/problems.js';
 import { shareText } from '../../../web/src/lib/share.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
 import { isSuperseded } from '../../../web/src/lib/failures.js';
-import { findingsOfParts, headingOf, linkOf, nodeCounts, summaryOf, verdictOfOlderNode } from '../../../web/src/lib/verdict.js';
+import { headingOf, linkOf, nodeCounts, summaryOf } from '../../../web/src/lib/verdict.js';
 import { awayPeer, killed, mesh, nodeId, peer, topologyLink, topologyNode }
   from '../lib/fake_network.mjs';
 
@@ -338,15 +338,6 @@ test('a problem names its subjects, and links to the only one or to their list',
   assert.deepEqual(shown('x:1', 'x:2'), ['A conflict: x:1 and x:2.', '#/images']);
 });
 
-test('a node without a verdict shows its findings, and is never called healthy', () => {
-  const [notice, symptom, cause] = [['notice'], ['warning'], ['warning', 3]].map(([severity, rank], i) => ({ title: `T${i}`, severity, rank }));
-  assert.equal(verdictOfOlderNode([notice]).state, 'no_findings');
-  const { state, problems, notices } = verdictOfOlderNode([notice, symptom, cause]);
-  assert.deepEqual([state, problems.map(headingOf), notices.map(headingOf)], ['needs_attention', ['T2.', 'T1.'], ['T0.']]);
-  assert.deepEqual(verdictOfOlderNode(findingsOfParts(parseReadyz('[+]loop ok\n[-]store failed: disk full'))).problems.map(headingOf),
-    ['The component store is failing.']);
-});
-
 test('a failed import no longer matters after its version has arrived', () => {
   const [created, ended, later] = ['10', '20', '30'].map((minute) => `2026-12-24T09:${minute}:00Z`);
   const imported = { id: 't', state: 'failed', hash: '0'.repeat(64), created, ended, import: { image: 'deb:1.1', url: 'http://example.org/typo' },
@@ -465,7 +456,7 @@ test('the map agrees with the member list and the tile', () => {
   assert.equal(withMembers({ nodes, links: [] }, members, 'drop').nodes[1].state, 'reachable');
 });
 
-test('disk usage counts unfinished replicas, and is unknown for an older node', () => {
+test('disk usage counts unfinished replicas, and is unknown without the used bytes', () => {
   assert.equal(fullness({ bytes: 0, used: 256, free: 768 }), 25);
   assert.equal(fullness({ bytes: 256, used: null, free: 768 }), null);
 });

@@ -5,7 +5,7 @@ import { setImmediate as settled } from 'node:timers/promises';
 
 import { logReader, shippedBy, tickMs } from '../../../web/src/lib/log_reader.js';
 
-/** Nodes whose name begins with "old" cannot search, and "down" does not respond. */
+/** The node "down" does not respond. */
 function fleet(t, ids, text = '') {
   t.mock.timers.enable({ apis: ['Date'], now: 1e6 });
   const logs = new Map(ids.map((id) => [id, []]));
@@ -13,11 +13,10 @@ function fleet(t, ids, text = '') {
   let seq = 1;
   const read = async (id, query) => {
     requests.push(id);
-    const isOld = id.startsWith('old');
-    if (id === 'down' || (isOld && query.text)) throw new Error('refused');
+    if (id === 'down') throw new Error('refused');
     const all = logs.get(query.node ?? id).filter((it) => it.seq > (query.since ?? 0) && it.text.includes(query.text ?? ''));
     const items = query.since ? all.slice(0, query.limit) : all.slice(-query.limit);
-    return { items, next: items.at(-1)?.seq ?? seq, lost: false, ...!isOld && { subjects: [] },
+    return { items, next: items.at(-1)?.seq ?? seq, lost: false, subjects: [],
       ...query.node && { shipped: { id: query.node } } };
   };
   const reader = logReader({ level: '', subject: '', text }, read, () => {});
@@ -66,12 +65,12 @@ test('the merged log ends where the lines of a busy node were cut off', async (t
   assert.ok(reader.isCut && !texts().includes('early'));
 });
 
-test('the entire log of an older node is searched', async (t) => {
-  const { log, texts, run } = fleet(t, ['old', 'new'], '3fa2c1-88');
-  for (const id of ['old', 'new'])
+test('each node searches its own log', async (t) => {
+  const { log, texts, run } = fleet(t, ['a', 'b'], '3fa2c1-88');
+  for (const id of ['a', 'b'])
     for (let i = 0; i < 2000; i++) log(id, i === 1200 ? `${id} 3fa2c1-88` : 'noise');
   await run(1000);
-  assert.deepEqual(texts(), ['new 3fa2c1-88', 'old 3fa2c1-88']);
+  assert.deepEqual(texts(), ['b 3fa2c1-88', 'a 3fa2c1-88']);
 });
 
 test('shipped lines are read once for each outage, and no line appears twice', async (t) => {

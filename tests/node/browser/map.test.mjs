@@ -26,7 +26,7 @@ function inputOf(options, { width = 860, mostHeight, site, change } = {}) {
   const nodes = new Map(cluster.members.map(({ id, consumer, state }) =>
     [id, mapNode(graph.nodes.get(id), { marks: consumer ? ['consumer'] : [], state, isMember: true }, undefined, 0)]));
   return { cluster, graph, nodes, layout: layOut([...nodes.values()], width, site, mostHeight), links: mapLinks([...graph.links.values()], nodes),
-    flows: flowsOf(topology, () => true), inBits: false, measure: (text) => 7 * text.length };
+    flows: flowsOf(topology.flows, () => true), inBits: false, measure: (text) => 7 * text.length };
 }
 
 test('full members are inside, each site is a sector, and the order of the response does not matter', () => {
@@ -184,13 +184,6 @@ test('a node that feeds its site has a name, and a small sum is a thin arrow bet
   assert.ok(strokes.arrows.find((it) => it.isSum).width <= strokes.arrows.at(-1).width);
 });
 
-test('the flows of an older node come from its links, without acknowledgements', () => {
-  const links = [{ from: 'a', to: 'b', rx_bps: 9e6, tx_bps: 1e5 }, { from: 'a', to: 'c', rx_bps: 300, tx_bps: 300 }];
-  assert.deepEqual(flowsOf({ links }, () => true), [{ from: 'b', to: 'a', bps: 9e6 }]);
-  assert.deepEqual(flowsOf({ links }, (id) => id !== 'b'), []);
-  assert.deepEqual(flowsOf({ links, flows: [] }, () => true), []);
-});
-
 test('a flow that pauses for one reading stays, unless all traffic has ended', () => {
   const [steady, bursty] = [{ from: 'a', to: 'b', bps: 100 }, { from: 'b', to: 'a', bps: 80 }];
   assert.deepEqual(smoothed([steady, bursty], [steady]), [steady, { ...bursty, bps: 40 }]);
@@ -201,13 +194,12 @@ test('a flow that pauses for one reading stays, unless all traffic has ended', (
 test('the sentence gives the share that the consumers send each other, and claims nothing that is unknown', () => {
   const nodes = new Map(['m', 'a', 'b'].map((id) => [id, { id, name: id, role: id === 'm' ? 'member' : 'consumer' }]));
   const flows = [{ from: 'a', to: 'b', bps: 600 }, { from: 'm', to: 'b', bps: 300 }, { from: 'm', to: 'a', bps: 100 }];
-  const text = (some, source, rollout) => trafficText(some, nodes, { inBits: false, source, rollout });
-  assert.equal(text(flows, 'hosts'), 'The total traffic is 1000 B/s. The hosts send each other 60% of it.');
-  assert.equal(text(flows.slice(2), 'hosts'), 'm is sending 100 B/s to a.');
-  assert.equal(text([], 'hosts', { name: 'web', version: '2', bytes_fetched: 8, bytes_from_consumers: 6 }),
+  const text = (some, options) => trafficText(some, nodes, { inBits: false, isMeasured: true, ...options });
+  assert.equal(text(flows), 'The total traffic is 1000 B/s. The hosts send each other 60% of it.');
+  assert.equal(text(flows.slice(2)), 'm is sending 100 B/s to a.');
+  assert.equal(text([], { rollout: { name: 'web', version: '2', bytes_fetched: 8, bytes_from_consumers: 6 } }),
     'No data is moving. So far, the hosts sent each other 75% of the data for web:2.');
-  assert.match(text([], 'links'), /does not report/);
-  assert.match(text([], 'none'), /^Measuring/);
+  assert.match(text([], { isMeasured: false }), /^Measuring/);
 });
 
 test('a crowded map keeps the main source of each node, and the origin', () => {

@@ -36,7 +36,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(page.locator('.join-status'), 'Waiting for the node');
     const command = await page.locator('.command code').innerText();
     await page.getByText('The node does not appear?').click();
-    await shows(dialog(page), 'older release');
+    await shows(dialog(page), 'too old for this cluster');
     await assertAccessible(page);
 
     const { hash } = await birch.addImage('alpine:3');
@@ -108,7 +108,6 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
 
   await t.test('a drain copies the image, and can be ended', async () => {
     await birch.api('DELETE', `/overlays/${(await birch.api('GET', '/overlays')).items[0].id}`);
-    await until('the cluster can drain', async () => (await clusterOf(atlas)).feature_level.current >= 3);
     await choose(row(page, birch), 'Drain…');
     await shows(dialog(page), 'debian:12');
     await press(dialog(page), 'Drain');
@@ -123,7 +122,6 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     const cedar = await fresh(tt, 'cedar', 'oslo');
     const { code } = await atlas.api('POST', '/cluster/invitations', { json: { ephemeral: true } });
     await cedar.succeed(['cluster', 'join', code]);
-    await until('the cluster can demote', async () => (await clusterOf(atlas)).feature_level.current >= 4);
     await page.reload();
     await choose(row(page, cedar), 'Demote…');
     await press(dialog(page), 'Demote');

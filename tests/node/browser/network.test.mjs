@@ -4,7 +4,7 @@ import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, choose, goTo, missing, openBrowser, openContext, openPage,
   overflow, poorContrast, press } from '../lib/browser.mjs';
-import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
+import { eventStream, fakeNode, findings, problem } from '../lib/fake_node.mjs';
 import {
   awayPeer, discovery, killed, mesh, nodeId, node, peer, peerDetail,
   readyz, ring, topologyNode,
@@ -22,8 +22,8 @@ const peers = [
 ];
 
 const past = [
-  { id: 'abcdef-7', type: 'peer', data: { news: 'state', id: nodeId(3), name: 'loft-3', kind: 'firn', state: 'failed', reason: 'timed out' } },
-  { id: 'abcdef-8', type: 'discovery', data: { source: 'mdns', state: 'failed', error: 'no daemon' } },
+  { id: 'abcdef-7', time: node.started, type: 'peer', data: { news: 'state', id: nodeId(3), name: 'loft-3', kind: 'firn', state: 'failed', reason: 'timed out' } },
+  { id: 'abcdef-8', time: node.started, type: 'discovery', data: { source: 'mdns', state: 'failed', error: 'no daemon' } },
 ];
 
 function answerEvents(it, request, response, url) {
@@ -44,10 +44,9 @@ async function fake(t, routes = {}) {
   const it = await fakeNode(t, {
     'GET /api/v1/node': (q, r) => it.answer(r, { json: it.node }),
     'GET /api/v1/nodes': (q, r) => it.answer(r, { json: { items: it.members } }),
-    'GET /api/v1/findings': { json: { next: null, items: [{ code: 'discovery_failed', severity: 'warning', check: 'mdns',
-      subject: 'mdns', title: 'A discovery source has failed', text: 'failed: no daemon', remedy: 'Start it.' }] } },
+    'GET /api/v1/findings': findings([{ code: 'discovery_failed', severity: 'warning', check: 'mdns',
+      subjects: ['mdns'], title: 'A discovery source has failed', texts: ['failed: no daemon'], remedy: 'Start it.' }]),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
-    'GET /api/v1/blobs': { json: { items: [], next: null } },
     'GET /api/v1/transfers': { json: { items: [], next: null } },
     'GET /api/v1/events': (q, r, url) => answerEvents(it, q, r, url),
     'GET /api/v1/topology': (q, r) => it.answer(r, { json: it.topology }),
@@ -88,7 +87,7 @@ function asCluster(it, size) {
   it.peers = [peers[0]];
   it.members = nodes.map(({ id }, n) => ({
     id, name: `worker-${n}`, self: n === 0, connected: n !== 2, linked: n > 0 && n !== 2,
-    address: `192.0.2.${n}:8421`, version: '0.1.0', labels: { site: site(n) }, free_bytes: 4e9,
+    address: `192.0.2.${n}:8421`, version: '0.10.0', labels: { site: site(n) }, free_bytes: 4e9,
     state: n === 2 ? 'offline' : 'online', last_seen: n === 2 ? node.started : null, role: 'member',
   }));
   it.topology = { ...it.topology, links: all.map((link, i) => ({ ...link, rx_bps: i % 5 ? 0 : 9e6 })),
@@ -105,12 +104,12 @@ test('the network on the page', { skip: missing }, async (t) => {
     return page;
   };
 
-  await t.test('overview: a node without a verdict is not called healthy, and neither is one whose findings fail', async (tt) => {
-    let response = { json: { items: [], next: null } };
+  await t.test('overview: a node whose findings fail is not called healthy', async (tt) => {
+    let response = findings();
     const it = await fake(tt, { 'GET /api/v1/findings': (_, to) => it.answer(to, response) });
-    Object.assign(it, { node: { ...node, cluster: { state: 'none' } }, peers: [peers[0]], topology: killed(mesh(4), 2) });
+    Object.assign(it, { peers: [peers[0]], topology: killed(mesh(4), 2) });
     const page = await open(tt, it, 'Overview');
-    await page.locator('.verdict', { hasText: 'No findings: 3 nodes' }).waitFor();
+    await page.locator('.verdict', { hasText: 'Healthy: 3 nodes' }).waitFor();
     response = { status: 502, type: 'text/plain', text: 'Bad Gateway' };
     await page.reload();
     await page.locator('.verdict', { hasText: 'Status unknown' }).waitFor();
@@ -141,7 +140,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     await details.locator('.spark').first().waitFor();
     await details.getByText('Technical details').click();
     const text = await details.innerText();
-    for (const part of ['loft-3', 'Connected', 'firn/0.1.0', '3.72 GiB', 'cellar-1'])
+    for (const part of ['loft-3', 'Connected', 'firn/0.10.0', '3.72 GiB', 'cellar-1'])
       assert.ok(text.includes(part), part);
     assert.ok(page.url().endsWith(`#/nodes/${nodeId(3)}`));
     await details.getByRole('button', { name: 'cellar-1' }).click();
@@ -450,9 +449,9 @@ test('the network on the page', { skip: missing }, async (t) => {
 
   // Each address, and an element that is there when its data has been read.
   const places = {
-    '': '.troubles', '#/node': '.part', '#/machines': '.trouble',
-    [`#/machines/${nodeId(3)}`]: '.drawer .spark',
-    [`#/machines/${nodeId(4)}`]: '.drawer .problem', '#/events': '.event',
+    '': '.troubles', '#/node': '.part', '#/nodes': '.trouble',
+    [`#/nodes/${nodeId(3)}`]: '.drawer .spark',
+    [`#/nodes/${nodeId(4)}`]: '.drawer .problem', '#/events': '.event',
   };
   for (const colorScheme of ['light', 'dark']) {
     await t.test(`can be read and fits: ${colorScheme}`, async (tt) => {

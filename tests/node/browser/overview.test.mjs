@@ -97,9 +97,8 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await page.setViewportSize(FIRST_SCREEN);
   });
 
-  await t.test('the addresses of released versions lead to their pages', async () => {
-    for (const [address, title] of [['machines', 'Nodes'], ['docs', 'Documents'], ['topology', 'Nodes'],
-      ['log', 'Logs'], ['node', 'Settings'], ['limits', 'Transfers'], ['%', 'Overview']]) {
+  await t.test('each address marks its page in the sidebar', async () => {
+    for (const [address, title] of [['docs', 'Documents'], ['node', 'Settings'], ['limits', 'Transfers'], ['%', 'Overview']]) {
       await page.goto(atlas.url(`/#/${address}`));
       await page.locator('.pages [aria-current=page]', { hasText: title }).waitFor();
     }
@@ -337,9 +336,4 @@ test('the overview counts a large catalogue without reading all of it', { skip: 
   const tile = page.getByRole('region', { name: 'Images', exact: true }).filter({ hasText: /2\s*111 versions/ });
   await tile.waitFor();
   assert.deepEqual([...queries], ['?brief=true&limit=1000']);
-
-  // An older node does not know the parameter.
-  await page.route(/brief=true/, (route) => route.continue({ url: route.request().url().replace('brief', 'unknown') }));
-  await page.reload();
-  await tile.waitFor();
 });

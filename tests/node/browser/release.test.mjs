@@ -62,7 +62,7 @@ function haltedRollout(members) {
   return {
     kind: 'config', name: 'nginx', state: 'failed', staged: true, stage: 3, stages: 4, targets,
     summary: 'The rollout of revision 2 has halted. 2 hosts have failed.', size: 2400, tolerated: 1, confirmed: false,
-    revision: 2, release: { state: 'halted', cause: '2 hosts have failed.' }, warnings: [{ code: 'older_nodes', text: 'Upgrade oslo-03.' }],
+    revision: 2, release: { state: 'halted', cause: '2 hosts have failed.' }, warnings: [{ code: 'no_health_check', text: 'oslo-03 has no health check.' }],
   };
 }
 
@@ -85,7 +85,7 @@ test('a release to 300 hosts', { skip: missing }, async (t) => {
   await t.test('each host is in its stage, and the exceptions are named', async () => {
     assert.deepEqual(await card.locator('legend').allInnerTexts(), ['Stage 1 1/1', 'Stage 2 29/30', 'Stage 3 70/75', 'Stage 4 0/194']);
     assert.equal(await card.getByRole('radio').count(), 300);
-    assert.match(await card.innerText(), /Unconfirmed.*Upgrade oslo-03.*tolerates 1 missing host\. Skipped: berlin-08\./s);
+    assert.match(await card.innerText(), /Unconfirmed.*oslo-03 has no health check.*tolerates 1 missing host\. Skipped: berlin-08\./s);
     assert.deepEqual((await page.locator('main').innerText()).match(/halted/gi), ['Halted']);
     const symbols = await card.locator('.stages path').evaluateAll((all) => all.map((it) => it.getAttribute('d')));
     assert.equal(new Set(symbols).size, 8, 'each state has its own symbol');
@@ -114,15 +114,6 @@ test('a release to 300 hosts', { skip: missing }, async (t) => {
       assert.deepEqual(await poorContrast(page), []);
     }
     await assertAccessible(page);
-  });
-
-  await t.test('a node of 0.5.0 shows the stages that have started', async () => {
-    const added = /^(size|release|tolerated|confirmed|warnings|planned_stage|skipped|stalled|health|trial)$/;
-    response.json = JSON.parse(JSON.stringify(response.json, (key, value) => (added.test(key) ? undefined : value)));
-    await page.reload();
-    await card.getByRole('group', { name: 'Later 0/194' }).waitFor();
-    assert.deepEqual((await card.innerText()).match(/Halted|Unconfirmed|undefined|NaN/g), ['Halted']);
-    assert.equal(await card.getByRole('progressbar').getAttribute('value'), '33');
   });
 
   assertCalm(page);

@@ -8,17 +8,15 @@ import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow }
   from '../lib/browser.mjs';
-import { addMember, startCluster, startWithSecret } from '../lib/cluster.mjs';
+import { addMember, startCluster } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { problem } from '../lib/fake_node.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
-const released = releasedPrograms('0.2.0');
 
 test('configurations, services, shipped logs and the DHT', { skip: missing }, async (t) => {
   const [atlas] = await startCluster(t, 1, { options: { args: ['--node.name=atlas'] } });
@@ -317,17 +315,5 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await page.getByText('No services yet').waitFor();
     // The browser itself reports each refused request.
     assert.deepEqual(page.complaints.filter((it) => !/status of \d+ /.test(it)), []);
-  });
-
-  await t.test('the pages of a released node say that it is older', { skip: released.skip }, async () => {
-    const [current, old] = await startWithSecret(t, { args: ['--http.local_forwarding=true'] },
-      { name: 'old', program: released.firnd });
-    await current.connect(old.peer);
-    await until('the node accepts forwarded requests', async () =>
-      (await current.call('GET', '/api/v1/nodes/old/api/v1/node')).status === 200);
-    await page.goto(current.url('/?node=old#/configurations'));
-    await page.getByText('older version, which cannot show the configurations').waitFor();
-    await goTo(page, 'Services');
-    await page.getByText('older version, which cannot show the services').waitFor();
   });
 });

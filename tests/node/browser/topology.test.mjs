@@ -7,7 +7,7 @@ import {
 } from '../lib/browser.mjs';
 import { fakeCluster, SimulatedCluster } from '../lib/fake_cluster.mjs';
 import { node, nodeId, peer, peerDetail } from '../lib/fake_network.mjs';
-import { problem } from '../lib/fake_node.mjs';
+import { findings, problem } from '../lib/fake_node.mjs';
 import { until } from '../lib/wait.mjs';
 
 const ROLLOUT = '/nodes/image/debian/13';
@@ -27,7 +27,7 @@ const reload = (page) => page.evaluate(() => document.dispatchEvent(new Event('v
 
 /** A cluster of any size with three rollouts, of which only the last is running. `problems.length` findings are reported. */
 async function releasingCluster(scope, count, problems) {
-  const routes = { 'GET /api/v1/findings': (_, to) => fake.answer(to, { json: { items: problems, next: null } }) };
+  const routes = { 'GET /api/v1/findings': (_, to) => fake.answer(to, findings(problems)) };
   const rollouts = Object.entries({ old: 'waiting', next: 'paused', stable: 'running' }).map(([channel, state]) => ({
     kind: 'image', name: 'debian', channel, version: '13', state, size: 1000, where: {}, preloading: true, remaining_s: 4000,
     summary: `1 of ${count} targets have debian:13.`, bytes_fetched: 1000, bytes_from_consumers: 600,
@@ -64,7 +64,7 @@ test('the map', { skip: missing }, async (t) => {
     }
     assert.match(await textOf(row(page, special.failing)), /cannot write the file/);
     for (const [member, onMap, inTable] of [[members[2], /voter/, /voter/], [special.consumer, /consumer/, /consumer/],
-      [special.draining, /drain/, /Drain/], [special.full, /storage full/, /Full/], [special.old, /old version/, /0\.3\.0 \(old\)/]]) {
+      [special.draining, /drain/, /Drain/], [special.full, /storage full/, /Full/], [special.old, /old version/, /0\.9\.0 \(old\)/]]) {
       assert.match(await textOf(mark(page, member)), onMap);
       assert.match(await textOf(row(page, member)), inTable);
     }
@@ -197,7 +197,7 @@ test('the map', { skip: missing }, async (t) => {
       const before = await page.locator('.map').boundingBox();
 
       problems.push(...Array.from({ length: 9 }, (_, n) => ({ code: `code_${n}`, severity: 'warning', title: `Problem ${n}`,
-        subject: null, text: 'A long description. '.repeat(10), remedy: 'A long remedy. '.repeat(10), command: 'firn doctor' })));
+        subjects: [], texts: ['A long description. '.repeat(10)], remedy: 'A long remedy. '.repeat(10), command: 'firn doctor' })));
       await reload(page);
       await page.getByRole('heading', { name: 'Problem 8' }).waitFor();
       await assertFirstScreen(page);

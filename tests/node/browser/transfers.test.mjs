@@ -4,7 +4,7 @@ import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, choose, goTo, missing, openBrowser, openContext, openPage,
   overflow, poorContrast, press } from '../lib/browser.mjs';
-import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
+import { eventStream, fakeNode, findings, noEvents, problem } from '../lib/fake_node.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
 import { hashOf, limits, schedule, source, stats, transfer, transfers, upload, uploads }
   from '../lib/fake_transfers.mjs';
@@ -28,15 +28,15 @@ async function fake(t, routes = {}) {
   const list = (items) => ({ json: { items, next: null } });
   const it = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
-    'GET /api/v1/findings': { json: { items: [], next: null } },
+    'GET /api/v1/findings': findings(),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
-    'GET /api/v1/blobs': list([]),
     'GET /api/v1/resolve': { json: { matches: [] } },
     'GET /api/v1/peers': list(peers),
-    'GET /api/v1/events': (q, r) => {
+    'GET /api/v1/events': (q, r, url) => {
+      if (url.searchParams.has('wait')) return it.answer(r, noEvents);
       const stream = eventStream(r);
       streams.add(stream);
-      r.on('close', () => streams.delete(stream));
+      return r.on('close', () => streams.delete(stream));
     },
     // A page of the newest, as long as `it.page`.
     'GET /api/v1/transfers': (q, r, url) => {
@@ -139,7 +139,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     it.transfers = [
       folder(9, { children: 13, children_done: 5 }),
       folder(8, { children: 3, children_done: 1 }),
-      folder(7), // from an older node
+      folder(7), // its list of files has not arrived
       folder(6, { children: 2, children_done: 1, expected_size: 2 << 20, saved_zeros: 3 << 20 }),
     ];
     const page = await openTransfers(tt, it);

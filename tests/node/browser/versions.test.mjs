@@ -8,7 +8,6 @@ import { promisify } from 'node:util';
 
 import { assertAccessible, assertCalm, missing, openBrowser, openPage, overflow, press } from '../lib/browser.mjs';
 import { writeRandom } from '../lib/content.mjs';
-import { problem } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
@@ -105,16 +104,6 @@ test('names and their versions', { skip: missing || lacking('curl') }, async (t)
     await dialog.getByText('have changed in the meantime, and were not moved: a.').waitFor();
     assert.deepEqual(await Promise.all([...'abc'].map((name) => curl(`${name}/content`))), ['of a job', 'new b', 'old c']);
     await press(dialog, 'Cancel');
-  });
-
-  await t.test('a node that refuses the filters shows all its files', async () => {
-    const older = await context.newPage();
-    await older.route(/\/files\?.*(versions|name)=/, (route) => route.fulfill(problem(400, 'invalid_request', 'unknown parameter')));
-    await older.goto(node.url('/#/files'));
-    const { total } = await node.api('GET', '/files');
-    await untilEqual(async () => (await names(older)).length, total.items);
-    assert.equal(await older.locator('.shadowed, .file-list .check, .problem').count(), 0);
-    await older.close();
   });
 
   await t.test('a large upload shows how much the page has read', async () => {

@@ -7,12 +7,12 @@
 import { createHash } from 'node:crypto';
 
 import { discovery, node, nodeId, peer, readyz } from './fake_network.mjs';
-import { eventStream, fakeNode } from './fake_node.mjs';
+import { eventStream, fakeNode, noEvents } from './fake_node.mjs';
 
 const SITES = ['berlin', 'lisbon', 'oslo', 'paris', 'vienna', 'zurich', 'dublin', 'milan'];
 const TIME = '2026-11-20T10:11:12.345Z';
 const SIZE = 2 ** 31;
-const VERSION = '0.4.0';
+const VERSION = '0.10.0';
 // The figures of mesh_choose() for the default of peers.max_links.
 const MAX_LINKS = 32;
 const RING_NEXT = 2;
@@ -62,7 +62,7 @@ export class SimulatedCluster {
   /** `nodes`: at least 3. The second site is `slowSite`. `special` has the members `dead` and
    * `inUse`, and from 12 nodes on `consumer`, `draining`, `full`, `refusing`, `failing` and `old`.
    * With `flows`, all but three nodes are consumers, the topology has up to so many flows, and `special.relayed`
-   * has a relayed link to the first node. Without it, the topology is that of a node before 0.7.0. */
+   * has a relayed link to the first node. Without it, all nodes are full members, and the flows follow the links. */
   constructor({ nodes = 300, sites = 5, flows = null } = {}) {
     this.flowCount = flows;
     this.members = nameNodes(nodes, sites).map(({ name, site }, n) => ({
@@ -96,7 +96,7 @@ export class SimulatedCluster {
     for (const [n, role] of ['leader', 'voter', 'voter'].entries()) members[n].role = role;
     const changes = {
       dead: { connected: false, state: 'offline', last_seen: TIME },
-      consumer: { consumer: true }, draining: { state: 'draining' }, full: { free_bytes: 0 }, old: { version: '0.3.0' },
+      consumer: { consumer: true }, draining: { state: 'draining' }, full: { free_bytes: 0 }, old: { version: '0.9.0' },
     };
     for (const [kind, member] of Object.entries(this.special)) Object.assign(member, changes[kind]);
   }
@@ -114,6 +114,11 @@ export class SimulatedCluster {
   shrink(count) {
     this.members.length = count;
     this.#pairs = this.#pairs.filter((pair) => Math.max(...pair) < count);
+  }
+
+  #linkFlows() {
+    return [...this.members.keys()].filter((to) => this.#isFetching(to))
+      .flatMap((to) => this.#sources[to].map((from) => ({ from: nodeId(from), to: nodeId(to), bps: this.#rate(from, to) })));
   }
 
   /** Most flows stay within a site. */
@@ -183,7 +188,7 @@ export class SimulatedCluster {
       };
     });
     return { nodes, links: this.#pairs.map((pair) => this.#link(pair)), generated_at: new Date().toISOString(),
-      ...this.flowCount != null && { flows: this.#flows() } };
+      flows: this.flowCount == null ? this.#linkFlows() : this.#flows() };
   }
 
   #place(member, n) {
@@ -193,8 +198,7 @@ export class SimulatedCluster {
       state, error: null, bytes_done: Math.round(SIZE * share), bytes_wire: Math.round(SIZE * share),
       bytes_copied: 0, saved_zeros: 0, saved_compression: 0, sources: [], ...values,
     });
-    // An old node does not report its sources.
-    const sources = member.version === VERSION ? this.#sources[n].map(nodeId) : [];
+    const sources = this.#sources[n].map(nodeId);
     const own = new Map([
       [dead, { reason: 'this node is offline, and no online node can take its place', progress: progress('running', 0.3) }],
       [draining, { state: 'none', reason: 'this node is draining' }],
@@ -260,7 +264,7 @@ export class SimulatedCluster {
 
   #cluster() {
     return {
-      state: 'member', name: 'production', founder: nodeId(0), feature_level: { current: 5, supported: 5, held_back_by: [] },
+      state: 'member', name: 'production', founder: nodeId(0),
       members: this.members.map(({ id, name, linked, self, state, last_seen, role, consumer }) =>
         ({ id, name, since: TIME, added_by: nodeId(0), connected: linked, self, state, last_seen, role, consumer })),
       keys: { state: 'ready', error: null, leader: nodeId(0), voters: [0, 1, 2].map(nodeId), term: 1, revision: 40 },
@@ -287,7 +291,7 @@ export class SimulatedCluster {
     const list = (items) => ({ items, next: null });
     const { draining } = this.special;
     return {
-      '/node': () => ({ ...node, name: this.members[0].name, version: this.flowCount == null ? VERSION : '0.7.0', cluster: this.#cluster(),
+      '/node': () => ({ ...node, name: this.members[0].name, version: VERSION, cluster: this.#cluster(),
         peers: { connected: this.#peers().length, known: this.members.length - 1 } }),
       '/findings': () => this.#findings(),
       '/nodes': () => list(this.members),
@@ -303,7 +307,9 @@ export class SimulatedCluster {
       '/configs/nginx/revisions': () => list([this.#revision(2), this.#revision(1)]),
       '/configs/nginx/followers': () => ({ revision: 2, ...list(this.followers()) }),
       ...draining && { [`/cluster/members/${draining.id}/drain`]: () => ({
-        node: draining.id, state: 'done', images: 0, remaining: 0, remaining_bytes: 0, at_risk: 0, items: [] }) },
+        node: draining.id, state: 'done', images: 0, remaining: 0, remaining_bytes: 0, at_risk: 0, items: [], safe: true,
+        inventory: 'complete', loss_count: 0, loss_bytes: 0, losses: [], overlay_count: 0, overlays: [], configurations: [],
+        configurations_at_risk: 0 }) },
     };
   }
 }
@@ -317,7 +323,7 @@ export async function fakeCluster(scope, options, routes) {
       [`GET /api/v1${path}`, (_, response) => fake.answer(response, { json: body() })])),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz.replace(/\[!\].*\n/, '') },
     'GET /api/v1/events': (_, response, url) => (url.searchParams.has('wait')
-      ? fake.answer(response, { json: { events: [], next: 'abcdef-1', reset: false } }) : eventStream(response)),
+      ? fake.answer(response, noEvents) : eventStream(response)),
     ...routes,
   });
   return Object.assign(fake, { cluster });

@@ -13,7 +13,7 @@ export const topologyNode = (n, values) => ({
   name: n % 10 === 9 ? null : `${names[n % names.length]}-${n}`,
   kind: n % 10 === 9 ? 'iroh' : 'firn',
   state: n === 0 ? 'self' : n < 33 ? 'connected' : 'reachable',
-  version: 'firn/0.1.0', uptime_s: 3600 + 61 * n, blobs: (n * 37) % 400,
+  version: 'firn/0.10.0', uptime_s: 3600 + 61 * n, blobs: (n * 37) % 400,
   bytes: ((n * 7919) % 1000) ** 2 * 5000, used: ((n * 7919) % 1000) ** 2 * 5000, free: 4e9, site: null,
   ...values,
 });
@@ -31,7 +31,7 @@ export function topologyLink(a, b, values) {
 }
 
 const topology = (nodes, links) =>
-  ({ nodes, links, generated_at: '2026-11-20T10:11:12.345Z' });
+  ({ nodes, links, flows: [], generated_at: '2026-11-20T10:11:12.345Z' });
 
 /** Every node linked to every other. */
 export function mesh(size) {
@@ -64,7 +64,7 @@ export const killed = ({ nodes, links }, n) => topology(
 
 export const peer = (n, values) => ({
   id: nodeId(n), name: n % 10 === 9 ? null : `${names[n % names.length]}-${n}`,
-  agent: 'firn/0.1.0', kind: n % 10 === 9 ? 'iroh' : 'firn', version: '0.1.0',
+  agent: 'firn/0.10.0', kind: n % 10 === 9 ? 'iroh' : 'firn', version: '0.10.0',
   state: 'connected', since: '2026-11-20T10:11:12.345Z', uptime_s: 3600,
   pinned: n === 1, banned: false, member: true,
   addresses: [
@@ -119,7 +119,7 @@ export const discovery = {
     source('lan', {
       announced: true, discovered: 1,
       sightings: [{
-        id: nodeId(3), name: 'loft-3', version: '0.1.0',
+        id: nodeId(3), name: 'loft-3', version: '0.10.0',
         addresses: ['192.0.2.3:8421'], since: '2026-11-20T10:11:12.345Z',
         last_seen: '2026-11-20T10:11:12.345Z',
       }],
@@ -134,7 +134,7 @@ export const readyz = '[+]loop ok\n[+]store ok\n[+]p2p ok\n[+]http ok\n' +
 
 /** The part of GET /node about the network. */
 export const nodeNetwork = {
-  observed_addresses: [],
+  cluster: { state: 'none', name: null }, observed_addresses: [], relay_candidates: [], http_protected: true,
   p2p: { enabled: true, state: 'running', error: null, listening: [], not_bound: [] },
   p2p_state: 'running', peers: { connected: 12, known: 17 },
   http_listening: ['127.0.0.1:8420'], http_not_bound: [],
@@ -142,7 +142,7 @@ export const nodeNetwork = {
 
 /** The answer of GET /node for node number 0. */
 export const node = {
-  id: nodeId(0), name: 'attic-0', version: '0.1.0', state: 'running',
+  id: nodeId(0), name: 'attic-0', version: '0.10.0', state: 'running',
   addresses: ['192.0.2.7:8421'], ...nodeNetwork, http: '127.0.0.1:8420',
   data_dir: '/var/lib/firn', uptime_s: 3723,
   started: '2026-11-20T10:11:12.345Z', ticket: 'node' + 'abc2'.repeat(40),

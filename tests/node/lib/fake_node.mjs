@@ -85,11 +85,18 @@ export function eventStream(response) {
 const session = { kind: 'local', name: null, scopes: ['admin'], login: null, fingerprint: null };
 
 const storage = {
-  used: 3e9, free: 6e9, quota: 1e10, min_free: 1e9, disk: 5e11,
-  blobs: { blobs: 3, bytes: 3e9 },
+  used: 3e9, allocated: 3e9, in_use: { cache: 0, partial: 0 }, free: 6e9, quota: 1e10, min_free: 1e9, disk: 5e11,
+  blobs: { blobs: 3, bytes: 3e9, allocated: 3e9 },
   by: Object.fromEntries(['kept', 'cache', 'documents', 'collections', 'partial']
-    .map((why) => [why, { blobs: 1, bytes: 6e8 }])),
+    .map((why) => [why, { blobs: 1, bytes: 6e8, allocated: 6e8 }])),
 };
+
+/** The response to GET /findings with these entries of a verdict. */
+export const findings = (problems = []) =>
+  ({ json: { items: [], next: null, verdict: { state: problems.length ? 'needs_attention' : 'healthy', reason: null, problems, notices: [] } } });
+
+/** The response to a poll of /events without events. */
+export const noEvents = { json: { events: [], next: 'abcdef-1', reset: false } };
 
 const figures = { blobs: 1, bytes: 6e8, allocated: 6e8, hits: 9, misses: 1, evictions: 0 };
 const cache = { ...figures, policy: 'lru', cluster: { ...figures, reporting: 1, not_reporting: 0 }, nodes: [] };
@@ -99,7 +106,7 @@ const points = (step) => ({ from: '2026-11-20T10:11:12.345Z', step_s: step, in: 
 /** A node without limits that has moved nothing. */
 const quiet = {
   limits: {
-    ...none, per_peer: none, exempt_local: true, now: none,
+    ...none, per_peer: none, exempt_local: true, now: none, slow_mode: false, slow_mode_limits: none,
     per_priority: { low: none, normal: none, high: none, critical: none },
   },
   stats: {
@@ -123,14 +130,14 @@ export async function fakeNode(scope, routes = {}) {
     // What the page asks for on its own.
     if (url.pathname === '/livez') return answer(response, { type: 'text/plain', text: 'ok' });
     if (url.pathname === '/api/v1/session') return answer(response, { json: session });
-    if (url.pathname === '/api/v1/topology') return answer(response, { json: { nodes: [], links: [] } });
+    if (url.pathname === '/api/v1/topology') return answer(response, { json: { nodes: [], links: [], flows: [] } });
     if (url.pathname === '/api/v1/storage') return answer(response, { json: storage });
     if (url.pathname === '/api/v1/cache') return answer(response, { json: cache });
     if (['/api/v1/nodes', '/api/v1/providers'].includes(url.pathname))
       return answer(response, { json: { items: [] } });
     if (request.method === 'GET' && ['/api/v1/transfers', '/api/v1/peers', '/api/v1/docs',
       '/api/v1/blobs', '/api/v1/files', '/api/v1/uploads', '/api/v1/image-uploads',
-      '/api/v1/images', '/api/v1/rollouts'].includes(url.pathname))
+      '/api/v1/images', '/api/v1/rollouts', '/api/v1/configs'].includes(url.pathname))
       return answer(response, { json: { items: [], next: null } });
     if (/^\/api\/v1\/(limits|transfers\/stats)$/.test(url.pathname))
       return answer(response, { json: quiet[url.pathname.split('/').at(-1)] });

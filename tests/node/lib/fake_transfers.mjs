@@ -15,7 +15,7 @@ export const transfer = (n, values) => ({
   size: null, bytes_done: 0, bytes_fetched: 0, rate_bps: 0, sources: [],
   tag: null, error: null, created: at(n), started: null, ended: null,
   priority: 'normal', position: null, max_bps: 0, deadline: null, attempts: 0,
-  next_attempt: null, requests: 0, base: null, bytes_copied: 0,
+  next_attempt: null, requests: 0, base: null, bytes_copied: 0, bytes_wire: 0, remaining_s: null,
   direction: 'download', ...values,
 });
 
@@ -27,7 +27,7 @@ export const transfers = () => [
   transfer(9, {
     state: 'running', tag: 'images/base', size: 1024 * MiB,
     bytes_done: 512 * MiB, bytes_fetched: 500 * MiB, rate_bps: 25 * MiB,
-    started: at(10), priority: 'high', max_bps: 50_000_000, attempts: 1, requests: 6,
+    started: at(10), priority: 'high', max_bps: 50_000_000, attempts: 1, requests: 6, remaining_s: 20,
     sources: [
       source(1, { bytes: 300 * MiB, rate_bps: 15 * MiB }),
       source(2, { bytes: 150 * MiB, rate_bps: 10 * MiB }),
@@ -104,7 +104,7 @@ export const limits = () => ({
     low: rates(0, 1_048_576), normal: rates(0, 0), high: rates(0, 0),
     critical: rates(0, 0),
   },
-  exempt_local: false, now: rates(1_000_000, 0),
+  exempt_local: false, slow_mode: false, slow_mode_limits: rates(0, 0), now: rates(1_000_000, 0),
 });
 
 export const schedule = () => [

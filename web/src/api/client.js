@@ -16,7 +16,6 @@ export class Problem extends Error {
     this.isUnconfirmed = false; // the request was a change, which may have been applied
     this.hint = advice;
     this.details = details;
-    this.keys = document.keys ?? []; // that doc_removes_keys is about
     this.waitS = 0; // too_many_failures: until the next attempt
   }
 }
@@ -241,7 +240,7 @@ export async function callBytes(path, most) {
  * the node refuses a change (412) when there was another one in between.
  * @template Read
  * @param {string} method
- * @param {Path<Read>} path
+ * @param {Path<Read, unknown>} path
  * @param {Read} [body]
  * @param {string} [version]
  * @returns {Promise<{ json: Read, version: string }>}

@@ -22,9 +22,9 @@ const isTransient = (problem) => ['unreachable', 'cancelled', 'upload_conflict']
  * @param {Problem} problem */
 const isFinal = ({ isFromNode, status }) => isFromNode && status < 500 && ![401, 408, 429].includes(status);
 
-/** An older node or a proxy does not support tus, or the node has too many unfinished uploads. @param {Problem} problem */
+/** A proxy does not support tus, or the node has too many unfinished uploads. @param {Problem} problem */
 const needsPlainUpload = ({ code, status }) =>
-  code === 'too_many_uploads' || (code === 'foreign' ? [400, 403, 404, 405, 501] : [400, 404, 405]).includes(status);
+  code === 'too_many_uploads' || (code === 'foreign' && [400, 403, 404, 405, 501].includes(status));
 
 const stalled = () => asProblem({ message: 'The node responds, but each attempt to send the file fails.',
   hint: 'Check the free space on the node, and the limits of any proxy. The upload resumes when you try again.' });

@@ -28,7 +28,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<Rest.Cache>} cache
  * @property {() => Path<Rest.Storage>} storage
  * @property {(span: Rest.History['span']) => Path<Rest.History>} history
- * @property {(time: number) => Path<Page<Rest.Finding> & { verdict?: Rest.Verdict }>} findings
+ * @property {(time: number) => Path<{ verdict: Rest.Verdict }>} findings
  * @property {() => string} metrics
  * @property {() => string} livez
  * @property {() => string} readyz
@@ -36,7 +36,6 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<never, Rest.P2p>} p2pStop
  * @property {(filter?: Query) => Path<Page<Rest.Peer>, Rest.Peer>} peers
  * @property {(id: string) => Path<Rest.PeerDetail, null>} peer
- * @property {(id: string) => Path<never, Rest.Ping>} peerPing
  * @property {(id: string) => Path<never, null>} peerBan
  * @property {(id: string) => Path<never, null>} peerUnban
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
@@ -78,7 +77,6 @@ import { machinePath } from '../lib/machine.js';
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node; '': of the serving node
  * @property {(node: string, id: string) => Path<Rest.Transfer>} transferOf the same
  * @property {(node: string, filter: Query) => Path<Page<Rest.File>>} filesOf '': the serving node
- * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf '': the serving node
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
  * @property {(isServing?: boolean) => Path<Rest.Cluster>} keyState
@@ -94,7 +92,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(node: string) => string} diagOf the report of another node, as a download
  * @property {() => Path<Rest.Trust>} trust
  * @property {(filter?: Query) => Path<Page<Rest.Image> & { total?: number }>} images
- * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
+ * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, Rest.ImageDeletion>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
  * @property {(name: string) => Path<{ channels: Rest.ChannelHistory[] }>} imageHistory
  * @property {(name: string, version: string) => Path<Rest.Transfer>} imageImport
@@ -193,7 +191,6 @@ export const routes = /** @type {Routes} */ ({
   p2pStop: () => `${base}/p2p/stop`,
   peers: (filter = {}) => `${base}/peers${query(filter)}`,
   peer: (id) => `${base}/peers/${part(id)}`,
-  peerPing: (id) => `${base}/peers/${part(id)}/ping`,
   peerBan: (id) => `${base}/peers/${part(id)}/ban`,
   peerUnban: (id) => `${base}/peers/${part(id)}/unban`,
   discovery: () => `${base}/discovery`,
@@ -233,7 +230,6 @@ export const routes = /** @type {Routes} */ ({
   transferOf: (node, id) => `${routes.transfersOf(node)}/${part(id)}`,
   transfersOf: (node) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/transfers`,
   filesOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/files${query(filter)}`,
-  blobsOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,
   sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
   keyState: (isServing) => `${isServing ? 'api/v1' : base}/cluster`,

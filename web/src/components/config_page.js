@@ -180,8 +180,7 @@ export function ConfigPage({ name }) {
   const isAbsent = loaded.problem?.code === 'config_not_found';
   const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
   const [newest] = revisions;
-  // A node before 0.5.0 has neither outcomes nor rollouts.
-  const hasRollout = newest?.outcome === 'staged' || (newest?.outcome !== undefined && followers.some((it) => !it.once));
+  const hasRollout = newest?.outcome === 'staged' || followers.some((it) => !it.once);
   const [rollout] = useHint(() => withTargets(hasRollout ? [{ name }] : []),
     { on: configEvents, everyMs: pollMs, keys: [hasRollout] }) ?? [];
   const current = currentOf(revisions) ?? newest;

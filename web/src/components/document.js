@@ -20,7 +20,6 @@ import { ask, Button, Copied, copy, CopyButton, Fact, ProblemBox, unavailable, w
   from './controls.js';
 
 /** @import { Key } from '../lib/documents.js' */
-/** @import { WriteOptions } from '../state/documents.js' */
 /** @import { MenuItem } from './controls.js' */
 
 // ---- actions ----------------------------------------------------------------
@@ -103,45 +102,10 @@ export const docActions = (doc) => [
 
 // ---- actions on keys --------------------------------------------------------
 
-const mostRemoved = 20; // the node names at most 20 keys
-
-/** @param {{ entry: Key, list: Key[] }} props */
-const RemovedKeys = ({ entry, list }) => html`
-  <p>Changing a key removes all longer keys that begin with it.
-    <strong class="file-name"> ${keyText(entry)} </strong>would remove:</p>
-  <ul class="key-names">${list.map((k) => html`
-    <li><code class="wrap">${keyText(k)}</code></li>`)}</ul>
-  ${list.length >= mostRemoved && html`<p>More keys may be affected.</p>`}`;
-
-/**
- * Calls `work`. If a node of 0.6.0 or older would remove other keys, asks first and calls it again
- * with the permission to do so. False when the answer was no.
- * @type {(entry: Key, confirm: string, work: (options: WriteOptions) => Promise<void>) =>
- *   Promise<boolean>}
- */
-async function unlessOthersGo(entry, confirm, work) {
-  try {
-    await work({});
-  } catch (error) {
-    const problem = asProblem(error);
-    if (problem.code !== 'doc_removes_keys') throw error;
-    const sure = await ask({
-      title: 'Other keys would be removed too',
-      confirm,
-      danger: true,
-      body: html`<${RemovedKeys} entry=${entry} list=${problem.keys} />`,
-    });
-    if (!sure) return false;
-    await work({ prefix: 'true' });
-  }
-  return true;
-}
-
 /** @type {import('./key_value.js').Save} */
 export async function saveValue(entry, body, version) {
   if (!(body instanceof File ? body.size : body.length)) throw new Error('The value must not be empty.');
-  return unlessOthersGo(entry, 'Write, and remove them',
-    (more) => putValue(entry, body, { ...(version ? { version } : { unless: '*' }), ...more }));
+  await putValue(entry, body, version);
 }
 
 /** @param {Key} entry */
@@ -155,9 +119,8 @@ export async function removeKey(entry) {
   });
   if (!sure) return;
   try {
-    if (await unlessOthersGo(entry, 'Delete all of them',
-      (more) => deleteKey(entry, more)))
-      say('The key was deleted');
+    await deleteKey(entry);
+    say('The key was deleted');
   } catch (problem) {
     complain(problem, `Deleting ${keyText(entry)}`);
   }
@@ -199,7 +162,7 @@ const SyncState = ({ p }) => {
 /** @param {SyncProps} props */
 const SyncRow = ({ p }) => html`
   <tr data-id=${p.peer}>
-    <th scope="row"><a href=${hrefOf('peers', p.peer)} title=${p.peer}>
+    <th scope="row"><a href=${hrefOf('nodes', p.peer)} title=${p.peer}>
       ${visible(nameOf(p.peer)) || shortHash(p.peer)}</a></th>
     <td><${SyncState} p=${p} /></td>
     <td class="num">${ago(p.last_ok, now.value)}</td>

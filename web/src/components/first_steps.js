@@ -13,7 +13,7 @@ import { Card } from './page.js';
 
 /**
  * The browser remembers the end for each node, because a node forgets its uploads when it restarts.
- * @param {{ nodeId: string, files: (Rest.File | Rest.Blob)[], images: Rest.Image[] }} props
+ * @param {{ nodeId: string, files: Rest.File[], images: Rest.Image[] }} props
  */
 export function FirstSteps({ nodeId, files, images }) {
   const state = useMemo(() => remembered(`firn.start.${nodeId.slice(0, 10)}`, ['open', 'closed']), [nodeId]);

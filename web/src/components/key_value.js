@@ -170,9 +170,8 @@ const askToDiscard = () => confirmLoss({
 const overtaken = 'This key has changed while you were editing.';
 
 /**
- * Writes `body` if the key still has `version`, or does not exist if there is no version. Resolves
- * with false if the user cancels.
- * @typedef {(key: Key, body: File | Uint8Array, version?: string) => Promise<boolean>} Save
+ * Writes `body` if the key still has `version`, or does not exist if there is no version.
+ * @typedef {(key: Key, body: File | Uint8Array, version?: string) => Promise<void>} Save
  */
 
 /**
@@ -214,7 +213,8 @@ export function ValueForm({ entry, value, prefix, why, onSave, onCancel, hasMore
     setBusy(true);
     setError(null);
     try {
-      if (await onSave(entry ?? { key: name }, body, version)) return say('The value was saved');
+      await onSave(entry ?? { key: name }, body, version);
+      return say('The value was saved');
     } catch (thrown) {
       const problem = asProblem(thrown);
       if (problem.code !== 'precondition_failed') setError(problem);

@@ -8,7 +8,6 @@ import { node, now } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
 import { withText } from './controls.js';
-import { Empty } from './page.js';
 
 /**
  * @template Row
@@ -89,11 +88,6 @@ export const Choices = ({ legend, name, choices }) => html`
       defaultChecked=${it.isOn} disabled=${it.isDisabled} />
       ${it.text}${it.note && html` <span class="muted">${it.note}</span>`}</label>`)}
   </fieldset>`;
-
-/** @param {{ what: string }} props */
-export const OlderNode = ({ what }) => html`
-  <${Empty} title=${`This node runs an older version, which cannot show ${what}.`}>
-    Upgrade the node, or open its own dashboard.<//>`;
 
 /** The options of a field for an expiry, in seconds. */
 export const lifetimes = [['3600', '1 hour'], ['86400', '1 day'], ['604800', '1 week'],

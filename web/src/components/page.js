@@ -72,12 +72,9 @@ export const Denied = ({ what, why }) => html`
  * Until useLoad() has data, shows its error, or "Loading…". `what` is a noun: "the users".
  * @param {{ of: { problem: Problem | null, reload?: () => void }, what: string }} props
  */
-export function Pending({ of: { problem, reload }, what }) {
-  if (problem?.code === 'route_not_found')
-    return html`<${Empty} title=${`This node runs an older version, which cannot show ${what}.`} />`;
-  return problem ? html`<${ProblemBox} problem=${problem} doing=${`Loading ${what}`} onRetry=${reload} />`
-    : html`<p class="muted">Loading…</p>`;
-}
+export const Pending = ({ of: { problem, reload }, what }) => (problem
+  ? html`<${ProblemBox} problem=${problem} doing=${`Loading ${what}`} onRetry=${reload} />`
+  : html`<p class="muted">Loading…</p>`);
 
 /**
  * Keeps a dialog from being submitted until the data that its action depends on has loaded, and after a failure.

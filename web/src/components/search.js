@@ -7,7 +7,7 @@ import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
 import { holdsText, isEmptyFormer, titleOf } from '../lib/names.js';
 import { setFilter } from '../state/blobs.js';
-import { isOlderNode, node } from '../state/node.js';
+import { node } from '../state/node.js';
 import { findOffers, mayListOthers } from '../state/offers.js';
 import { hrefOf } from '../state/page.js';
 import { elementsOf, withText } from './controls.js';
@@ -31,20 +31,19 @@ async function searchHere(text) {
   let isComplete = true;
   /** @type {<Item>(request: Promise<{ items: Item[] }>) => Promise<Item[]>} */
   const items = async (request) => {
-    const list = await hint(find(request, 'scope_missing', 'no_cluster', 'route_not_found'));
+    const list = await hint(find(request, 'scope_missing', 'no_cluster'));
     isComplete &&= list !== undefined;
     return list?.items ?? [];
   };
-  /** The distinct names that match, in a list that older nodes lack.
+  /** The distinct names that match.
    * @type {(list: (filter: Query) => Path<Page<{ name: string }>>) => Promise<string[]>} */
-  const namesIn = async (list) => [...new Set((isOlderNode() ? [] : await items(call('GET', list({ limit: 1000 })))).map((it) => it.name))]
+  const namesIn = async (list) => [...new Set((await items(call('GET', list({ limit: 1000 })))).map((it) => it.name))]
     .filter((name) => name.toLowerCase().includes(low));
   const hasKeys = node.value?.cluster?.state === 'member';
   const [machines, images, files, docs, configs, services, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
     items(call('GET', routes.images({ q: text }))),
-    items(call('GET', /** @type {typeof routes.files} */ (
-      isOlderNode() ? routes.blobs : routes.files)(filesCalled(text)))),
+    items(call('GET', routes.files(filesCalled(text)))),
     items(call('GET', routes.docs({ limit: 1000 }))),
     namesIn(routes.knownConfigurations),
     namesIn(routes.services),

@@ -6,8 +6,8 @@ import { call, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { Command } from './controls.js';
 
-/** Null if the node is older, or if the user may not read its publishers. The node then decides about a change. */
-export const readTrust = () => find(call('GET', routes.trust()), 'route_not_found', 'scope_missing');
+/** Null if the user may not read its publishers. The node then decides about a change. */
+export const readTrust = () => find(call('GET', routes.trust()), 'scope_missing');
 
 /** Whether this node rejects unsigned changes. @type {(kind: 'image' | 'config', name: string) => Promise<boolean>} */
 export const readIsProtected = async (kind, name) => isProtected((await readTrust())?.publishers ?? [], kind, name);

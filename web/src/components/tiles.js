@@ -6,7 +6,7 @@ import { nodeCounts, storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { whyNot } from '../state/login.js';
 import { expected } from '../state/nodes.js';
-import { isOlderNode, node } from '../state/node.js';
+import { node } from '../state/node.js';
 import { canCountNodes } from '../state/node_rows.js';
 import { hrefOf, units } from '../state/page.js';
 import { storage } from '../state/storage.js';
@@ -44,11 +44,11 @@ const ImagesTile = ({ images }) => html`
     figure=${!images || whyNot('images:read') ? null : numberText(new Set(images.items.map((it) => it.name)).size)}>
     ${count(images?.total ?? 0, 'version')}</${Tile}>`;
 
-/** @param {{ total?: Rest.FileTotal, isOlder: boolean }} props */
-const FilesTile = ({ total, isOlder }) => html`
-  <${Tile} name="Files" page="files" icon="folder" figure=${isOlder ? '–' : total && numberText(total.items)}
+/** @param {{ total?: Rest.FileTotal }} props */
+const FilesTile = ({ total }) => html`
+  <${Tile} name="Files" page="files" icon="folder" figure=${total && numberText(total.items)}
     unit=${total?.folders ? (total.items > 1 ? 'items' : 'folder') : ''}>
-    ${isOlder ? 'This node’s version has no totals.' : `${size(total?.bytes)} in total`}</${Tile}>`;
+    ${size(total?.bytes)} in total</${Tile}>`;
 
 function StorageTile() {
   const s = storage.value;
@@ -76,6 +76,6 @@ function NetworkTile() {
 export const Tiles = ({ images, total }) => html`
   <div class="card tiles">
     <${NodesTile} /><${ImagesTile} images=${images} />
-    <${FilesTile} total=${total} isOlder=${node.value && isOlderNode()} />
+    <${FilesTile} total=${total} />
     <${StorageTile} /><${NetworkTile} />
   </div>`;

@@ -5,7 +5,7 @@ import {
   isPeer, parseParts, parseTime, rangesHint, recognise, splitPeers, timeHint,
 } from '../lib/input.js';
 import { parseSpeed, speedHint } from '../lib/limits.js';
-import { asProblem, call, find } from '../api/client.js';
+import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import { requestForName } from '../state/offers.js';
@@ -29,8 +29,7 @@ const nothing = {
 };
 
 /**
- * The optional part of the request. Fields with their default are left out, so an
- * older node accepts the request too.
+ * The optional part of the request. Fields with their default are left out.
  * @type {(form: Fields) => { wishes: Rest.TransferStart, error?: undefined } |
  *   { wishes?: undefined, error: string }}
  */
@@ -76,14 +75,13 @@ function requestOf(form) {
 
 /**
  * Adds what only the other nodes know: the hash of a name, and whether a hash is that of a collection.
- * An older node rejects the second question.
  * @type {(body: Rest.TransferStart) => Promise<Rest.TransferStart>}
  */
 async function resolved({ name, ...body }) {
   if (name) return { ...await requestForName(name), ...body };
   if (!body.hash) return body;
-  const found = await find(call('GET', routes.resolve({ what: body.hash, peers: 'true' })), 'route_not_found', 'invalid_request');
-  return found?.matches[0]?.format === 'hash_seq'
+  const { matches } = await call('GET', routes.resolve({ what: body.hash, peers: 'true' }));
+  return matches[0]?.format === 'hash_seq'
     ? { ...body, format: 'hash_seq', keep: 'collection' } : body;
 }
 

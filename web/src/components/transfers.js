@@ -18,7 +18,7 @@ import { now } from '../state/node.js';
 import { complain, curlButtons, go, hrefOf, say, units } from '../state/page.js';
 import { nameOf, watchPeers, withNames } from '../state/peers.js';
 import {
-  idsOf, inState, isOver, loadTransfers, patchTransfer, secondsLeft, transferChanged, transfers,
+  idsOf, inState, isOver, loadTransfers, patchTransfer, transferChanged, transfers,
   transfersProblem,
 } from '../state/transfers.js';
 import { Bottleneck } from './bottleneck.js';
@@ -226,7 +226,7 @@ function Source({ source: s, all }) {
   const isMoving = s.state === 'active' && s.rate_bps > 0;
   return html`
     <li class="transfer-source" data-peer=${s.peer}>
-      <a class="source-name" href=${hrefOf('peers', s.peer)} title=${s.peer}>${name}</a>
+      <a class="source-name" href=${hrefOf('nodes', s.peer)} title=${s.peer}>${name}</a>
       <span class=${`state ${sourceTones[s.state] ?? ''}`}>${sourceWords[s.state] ?? s.state}</span>
       <span class="num source-bytes" title=${exact(s.bytes)}>${size(s.bytes)}</span>
       <span class="source-share"><${Bar} percent=${part}
@@ -264,7 +264,7 @@ const secondsTaken = (t) => (t.started && t.ended
 /** Of one that has come: the mean. @type {(t: Rest.Transfer) => string} */
 function speedOf(t) {
   const mean = t.state === 'completed' && secondsTaken(t) > 0
-    ? (t.bytes_wire ?? t.bytes_fetched) / secondsTaken(t) : 0;
+    ? t.bytes_wire / secondsTaken(t) : 0;
   const bps = t.state === 'running' ? t.rate_bps : mean;
   return bps > 0 ? rate(bps, units.value === 'bits') : '';
 }
@@ -272,7 +272,7 @@ function speedOf(t) {
 /** @type {(t: Rest.Transfer) => string} */
 function whenOf(t) {
   if (isOver(t)) return ago(t.ended, now.value);
-  const left = secondsLeft(t);
+  const left = t.state === 'running' ? t.remaining_s : null;
   return left == null ? t.import?.phase ?? '' : `${duration(left)} left`;
 }
 
@@ -370,7 +370,7 @@ const TransferMore = ({ t }) => html`
     ${!isOver(t) && html`<label class="priority-line">Priority <${Priority} t=${t} /></label>`}
     <p class="facts-line">${factsOf(t)}${terms(t) && ` · ${terms(t)}`}</p>
     <p class="facts-line"><code class="wrap">${hasHash(t) && t.hash} ${t.import?.url}</code></p>
-    <${Sources} sources=${t.sources ?? []} /></td></tr>`;
+    <${Sources} sources=${t.sources} /></td></tr>`;
 
 /** @param {{ transfer: Rest.Transfer }} props */
 function TransferRows({ transfer: t }) {

@@ -35,15 +35,12 @@ export function Verdict() {
   if (state === 'needs_attention')
     return html`<span class="verdict" data-tone=${toneOf(...problems)}><${Icon} name="warn" />
       <strong>Needs attention:</strong> ${count(problems.length, 'problem')}</span>`;
-  if (lostAt.value || nodeProblem.value || (state && state !== 'healthy' && state !== 'no_findings'))
+  if (lostAt.value || nodeProblem.value || state === 'unknown')
     return html`<span class="verdict">Status unknown${reason && `: ${visible(reason)}`}</span>`;
   if (!state || !node.value) return 'Loading…';
   const machines = canCountNodes.value ? expected.value : null;
   const summary = summaryOf({ node: node.value, machines, transfers: transfers.value, storage: storage.value }, nodes.value);
-  const colon = summary && ':';
-  return state === 'healthy'
-    ? html`<span class="verdict" data-tone="good"><${Icon} name="check" /><strong>Healthy${colon}</strong> ${summary}</span>`
-    : html`<span class="verdict"><strong>No findings${colon}</strong> ${summary}</span>`;
+  return html`<span class="verdict" data-tone="good"><${Icon} name="check" /><strong>Healthy${summary && ':'}</strong> ${summary}</span>`;
 }
 
 /** @param {{ problem: Rest.VerdictEntry, isOpen: boolean }} props */

@@ -45,13 +45,13 @@ const ofUpload = (u, nameOf) => ({
 
 /**
  * The state of an offline peer changes with every connection attempt, so its time is when it was
- * last seen, as on the Nodes page. An older node does not report that time, and gets no line.
+ * last seen, as on the Nodes page.
  * @type {(p: Rest.Peer, member?: Rest.ClusterNode) => Happening}
  */
 function ofPeer(p, member) {
   const isOn = p.state === 'connected';
   // A member that is online without a link to this node has no `last_seen`, and gets no line.
-  const seen = member?.state ? member.last_seen : p.last_heard;
+  const seen = member ? member.last_seen : p.last_heard;
   return {
     key: p.id, at: ms(isOn ? p.since : seen), tone: '',
     who: visible(p.name) || shortHash(p.id), text: isOn ? 'connected' : 'went offline',
@@ -59,7 +59,7 @@ function ofPeer(p, member) {
   };
 }
 
-/** @type {(b: Rest.File | Rest.Blob) => Happening} */
+/** @type {(b: Rest.File) => Happening} */
 const ofBlob = (b) => ({
   key: b.hash, at: ms(b.added), tone: '', who: titleOf(b), text: 'was added',
   href: `#/files/${b.hash}`,
@@ -147,7 +147,7 @@ function gather(list, it) {
  * Newest first. Of repeated transfers of one file with one node, only the latest is listed.
  * The rollouts in `halted` are always listed.
  * @param {{ transfers: Rest.Transfer[], uploads: Rest.Upload[], peers: Rest.Peer[],
- *   blobs: (Rest.File | Rest.Blob)[], images?: Rest.Image[], members?: Rest.ClusterNode[],
+ *   blobs: Rest.File[], images?: Rest.Image[], members?: Rest.ClusterNode[],
  *   configs?: Rest.Configuration[], events?: ChannelEvent[], halted?: Rest.Rollout[],
  *   nameOf: (id: string) => string }} lists
  * @param {number} most

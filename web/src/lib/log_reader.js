@@ -16,7 +16,6 @@
  * @property {number} next the cursor
  * @property {number} dueMs the earliest time of the next request; 0 before the first one
  * @property {boolean} [isBusy]
- * @property {boolean} [canSearch] older nodes do not accept the parameter `text`
  * @property {Rest.Shipped} [shipped]
  * @property {unknown} [error] of the latest request
  */
@@ -94,12 +93,10 @@ export function logReader({ level, subject, text }, read, onChange) {
     const isShipped = id.startsWith(shippedMark);
     const node = isShipped ? id.slice(1) : id;
     const signal = AbortSignal.any([aborter.signal, AbortSignal.timeout(isShipped ? shippedTimeoutMs : timeoutMs)]);
-    if (text) source.canSearch ??= isShipped || 'subjects' in await read(id, { limit: 1 }, signal);
-    const isScan = text && !source.canSearch; // the entire log is read, and filtered here
-    const since = source.next || (isScan ? 1 : 0);
+    const since = source.next;
     const limit = since ? 1000 : Math.max(100, Math.ceil(mostLines / nodes.length));
     const page = await read(isShipped ? '' : id,
-      { level, subject, text: isScan ? '' : text, since, limit, ...isShipped && { node } }, signal);
+      { level, subject, text, since, limit, ...isShipped && { node } }, signal);
     if (isPaused && source.dueMs) return false; // the lines are read again after the pause
     const isFull = page.items.length >= limit;
     if (!since && isFull && page.items[0].time > horizon) horizon = page.items[0].time;
@@ -110,7 +107,7 @@ export function logReader({ level, subject, text }, read, onChange) {
     if (!page.items.length) return false;
     const known = new Set(reader.lines.filter((line) => isShipped || line.isShipped).map(identityOf));
     const all = [...reader.lines, ...page.items.map((line) => ({ ...line, node, isShipped }))
-      .filter((line) => !known.has(identityOf(line)) && line.text.toLowerCase().includes(text.toLowerCase()))];
+      .filter((line) => !known.has(identityOf(line)))];
     reader.lines = all.filter((line) => line.time >= horizon)
       .sort((a, b) => (a.time === b.time ? b.seq - a.seq : a.time < b.time ? 1 : -1)).slice(0, mostLines);
     reader.isCut ||= horizon !== '' || all.length > mostLines;

@@ -54,7 +54,7 @@ export const pollMs = (rollouts, otherMs = 10_000) => (rollouts?.some((it) => it
 
 /**
  * The bytes that the targets have received, without those of skipped targets. A follower has all or none.
- * A node before 0.6.0 omits the size of a configuration, so each target then counts equally.
+ * If the content is empty or unknown, each target counts equally.
  * @param {Rest.Rollout} of
  */
 export function bytesOf({ targets, counts, hash, size: bytes }) {
@@ -112,7 +112,7 @@ export function hostsOf(of) {
 }
 
 /**
- * Hosts without a stage come last. A node before 0.6.0 names only the stages that have started.
+ * Hosts without a stage come last.
  * @type {(of: Rest.Rollout, hosts: Host[]) => { title: string, isCurrent: boolean, members: Host[] }[]}
  */
 export const stagesOf = (of, hosts) => [...new Set(hosts.map((it) => it.stage))].map((stage, i) => ({

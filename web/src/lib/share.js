@@ -1,8 +1,8 @@
 // Describes who can download with a ticket.
 
 /**
- * A ticket as the node issues it. An older node returns only `ticket`.
- * @typedef {{ ticket: string, readers?: Rest.ShareReaders, expires?: string | null,
+ * A ticket as the node issues it.
+ * @typedef {{ ticket: string, readers: Rest.ShareReaders, expires: string | null,
  *   writes_ignored?: boolean }} Share
  */
 
@@ -12,7 +12,6 @@ export const timeText = (time) =>
 
 /** @type {(share: Share) => string} */
 export function readersText({ readers, expires }) {
-  if (!readers) return '';
   if (expires) return `Anyone with the ticket can download until ${timeText(expires)}.`;
   return readers === 'anyone'
     ? 'Anyone with the ticket can download, without a time limit: this node is open to all nodes. ' +

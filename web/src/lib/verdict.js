@@ -3,19 +3,14 @@ import { count, size, visible } from './format.js';
 import { isOffline } from './graph.js';
 import { taskArea } from './names.js';
 /** @import { GraphNode } from './graph.js' */
-/** @import { Part } from './health.js' */
 
-/**
- * The state `no_findings` is the best that a node without a verdict can prove.
- * @typedef {Omit<Rest.Verdict, 'state'> & { state: Rest.Verdict['state'] | 'no_findings' }} Verdict
- */
 /** @typedef {Partial<Rest.ClusterNode> & { id: string }} Member */
 
 const fullShare = 0.95;
 const mostNames = 3;
 
 /**
- * Counts the bytes on disk, which exclude zeros; an older node reports only content bytes.
+ * Counts the bytes on disk, which exclude zeros.
  * `kept`: the bytes that cannot be evicted. `capacity`: those bytes plus the free space.
  * Cached files that no VM uses count as free space, because the node evicts them on demand.
  * @type {(s: Rest.Storage) => { used: number, cache: number,
@@ -47,27 +42,6 @@ export function headingOf({ code, title, subjects }) {
 export function linkOf({ page = 'logs', texts }) {
   const [list] = page.split('/');
   return { action: `View ${list}`, href: `#/${texts.length > 1 ? list : page}` };
-}
-
-/**
- * A node up to 0.4.0 has no findings, and reports only its components.
- * @type {(parts: Part[]) => Rest.Finding[]}
- */
-export const findingsOfParts = (parts) => parts.filter((it) => it.state !== 'well').map(({ name, state, text }) => ({
-  code: name, check: name, severity: state === 'failed' ? 'critical' : 'warning', subject: null, text, page: 'logs',
-  title: `The component ${name} is ${state === 'failed' ? 'failing' : state}`, remedy: 'Check the log.',
-}));
-
-/**
- * A node up to 0.7.0 sends no verdict, and does not report a crashed neighbour. Its findings are listed one by one.
- * @type {(findings: Rest.Finding[]) => Verdict}
- */
-export function verdictOfOlderNode(findings) {
-  const entries = findings.map((it) => /** @type {Rest.VerdictEntry} */ ({ ...it, subjects: it.subject ? [it.subject] : [], texts: [it.text] }))
-    .sort((a, b) => (a.rank ?? Number.MAX_SAFE_INTEGER) - (b.rank ?? Number.MAX_SAFE_INTEGER));
-  const problems = entries.filter((it) => it.severity !== 'notice');
-  return { state: problems.length ? 'needs_attention' : 'no_findings', reason: null, problems,
-    notices: entries.filter((it) => it.severity === 'notice') };
 }
 
 /**

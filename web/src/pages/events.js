@@ -36,7 +36,7 @@ const isAboutContent = (e) => /^(blob|tag|transfer)/.test(e.type);
 /** @param {{ e: LoggedEvent }} props */
 const EventRow = ({ e }) => html`
   <li class="event" data-type=${e.type}>
-    <span class="num muted">${e.at ? clock(e.at) : 'earlier'}</span>
+    <span class="num muted">${clock(e.at)}</span>
     <span class=${`state ${isBad(e) ? 'bad' : ''}`}>${e.type}</span>
     <details><summary>${(isAboutContent(e) ? visible : withCode)(textOf(e))}</summary>
       <pre>${e.id ? `id ${e.id}\n` : ''}${JSON.stringify(e.data, null, 2)}</pre>

@@ -2,18 +2,16 @@
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, exact, numberText, percent, size, visible } from '../lib/format.js';
-import { machine } from '../lib/machine.js';
 import { configOf, holdsText, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import {
-  chooseFiles, chosenFiles, fileEvents, fileFilter, fileSorting, listFiles, setFilter, sortFiles,
+  chooseFiles, chosenFiles, fileEvents, fileFilter, fileSorting, setFilter, sortFiles,
 } from '../state/blobs.js';
 import { curl } from '../state/curl.js';
 import { usePaged } from '../state/lists.js';
 import { onEvents, useHint } from '../state/loading.js';
 import { machines, watchMachines } from '../state/nodes.js';
-import { isOlderNode, node, nodeProblem } from '../state/node.js';
 import { go, hrefOf, route } from '../state/page.js';
 import { storage, watchStorage } from '../state/storage.js';
 import { arrived, nameOnItsWay } from '../state/transfers.js';
@@ -25,7 +23,7 @@ import { FileBrowser } from '../components/files/file_browser.js';
 import { FileDrawer } from '../components/files/file_drawer.js';
 import { FileOffers } from '../components/files/file_offers.js';
 import { UnfinishedUploads } from '../components/files/file_unfinished.js';
-import { FilterField, nodeName, OlderNode, When } from '../components/lists.js';
+import { FilterField, nodeName, When } from '../components/lists.js';
 import { Card, Empty, Page, Pending } from '../components/page.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';
 
@@ -150,7 +148,7 @@ function FileTable({ files, hasHolders }) {
 function useFiles() {
   const { key: sort, isDown } = fileSorting.value;
   const query = { limit: pageSize, sort, order: isDown ? 'desc' : 'asc', ...fileFilter.value };
-  const loaded = usePaged((cursor) => listFiles({ ...query, cursor }),
+  const loaded = usePaged((cursor) => call('GET', routes.files({ ...query, cursor })),
     { on: fileEvents, everyMs: 30_000, keys: [fileSorting.value, fileFilter.value] });
   // No other event reports that a file has received its name, or a folder its files.
   useEffect(() => onEvents(['transfer'], ({ state }) => state === 'completed' && loaded.changed()), []);
@@ -177,11 +175,11 @@ function FileList() {
     <${Page} title="Files" className="files-page" about=${total && storage.value
       ? `${rowsText(total)}, ${size(total.bytes)} · ${size(storage.value.free)} free` : '\u00a0'}
       actions=${html`
-        <${CopyButton} text=${curl('GET', routes.files({ versions: hidden == null ? '' : fileFilter.value.versions }))} what="Curl command" label="curl" />
+        <${CopyButton} text=${curl('GET', routes.files({ versions: fileFilter.value.versions }))} what="Curl command" label="curl" />
         <${UploadButtons} />`}>
       ${files && html`<${UnfinishedUploads} />`}
       <${Card} className="file-list" actions=${html`<${Filter} hidden=${hidden} />`}>
-        <${UploadList} checksTags=${hidden != null} />
+        <${UploadList} checksTags />
         ${files ? html`
           <${Bulk} shown=${files} />
           ${files.length ? html`<${FileTable} files=${files} hasHolders=${hasHolders} />` : html`<${NoFiles} hidden=${hidden} />`}
@@ -196,10 +194,6 @@ function FileList() {
 export function Files() {
   useEffect(watchMachines, []);
   const { id, parts: [, view, ...path] } = route.value;
-  // The version of another node is known once that node has responded.
-  if (machine && (!node.value || isOlderNode()))
-    return html`<${Page} title="Files">${node.value ? html`<${OlderNode} what="files by name" />`
-      : html`<${Pending} of=${{ problem: nodeProblem.value }} what="the files" />`}<//>`;
   return id && view?.startsWith('browse') ? html`<${FileBrowser} key=${id} hash=${id}
     place=${{ [view === 'browse' ? 'path' : 'path_b64']: path.join('/') }} />` : html`<${FileList} />`;
 }

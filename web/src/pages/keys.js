@@ -47,7 +47,6 @@ function KeyForm({ name, item, why, onDone }) {
       throw new Error('The time to live must be a number from 1 to 86400.');
     await putKey(key, body, { version, ttl: seconds });
     await finish(key);
-    return true;
   };
   return html`
     <${ValueForm} entry=${name ? { key: name } : null} value=${item ? valueOf(item) : null}
@@ -154,8 +153,8 @@ function AllKeys({ why }) {
 // ---- locks ------------------------------------------------------------------
 
 /**
- * `firn kv lock` writes "HOST, process PID, node NAME". Older versions omit the node, whose name is
- * usually that of the host. Other programs may write anything.
+ * `firn kv lock` writes "HOST, process PID, node NAME". It omits the node if its token may not read the
+ * node's name, which is usually that of the host. Other programs may write anything.
  * @param {Rest.Key} item
  */
 function holderOf({ value }) {

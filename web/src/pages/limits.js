@@ -34,7 +34,7 @@ const downKey = 'download_bytes_per_s';
  * @typedef {object} LimitRowOf
  * @property {string} name
  * @property {string} id
- * @property {(l: Rest.Limits) => Rest.Rates | undefined} rates undefined on an older node
+ * @property {(l: Rest.Limits) => Rest.Rates | undefined} rates
  * @property {(patch: Rest.LimitsPatch, change: Rest.RatesPatch) => void} put
  */
 
@@ -140,7 +140,7 @@ function LimitRow({ l, row, texts, wrong, onText, inBits }) {
         value=${texts[key] ?? speedText(row.rates(l)?.[way], inBits)}
         onInput=${change} /></td>`;
   };
-  return row.rates(l) && html`
+  return html`
     <tr><th scope="row">${row.name}</th>
       ${cell(upKey, 'sending')}${cell(downKey, 'receiving')}</tr>`;
 }

@@ -10,7 +10,7 @@ import { curl } from '../state/curl.js';
 import { useHint } from '../state/loading.js';
 import { whyNotForward } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
-import { isOlderNode, node } from '../state/node.js';
+import { node } from '../state/node.js';
 import { hrefOf, route } from '../state/page.js';
 import { watchPeers, withNames } from '../state/peers.js';
 import { ask, Badge, Button, CopyButton, Field } from '../components/controls.js';
@@ -90,7 +90,7 @@ const askForName = () => ask({
 
 /** Where the lines of the shown node would survive it. */
 function Shipping() {
-  const data = useHint(async () => (isOlderNode() ? null : call('GET', routes.logShipping())), { keys: [!node.value] });
+  const data = useHint(() => call('GET', routes.logShipping()));
   const name = visible(node.value?.name);
   return data && html`
     ${data.disk_error && html`<p class="note warn">${name} cannot write its log to disk: ${visible(data.disk_error)}.</p>`}
@@ -126,7 +126,7 @@ export function Log() {
   const former = chosen && machines.value && !whyOnlySelf && !all.some((it) => it.id === chosen)
     ? [{ id: chosen, name: chosen, self: false }] : [];
   const wanted = [...allowed, ...former].filter((it) => !chosen || it.id === chosen);
-  const online = wanted.filter((it) => it.self || (it.state ? it.state !== 'offline' : it.connected));
+  const online = wanted.filter((it) => it.self || (it.state && it.state !== 'offline'));
   const offline = wanted.filter((it) => !online.includes(it));
   const held = offline.toSorted((a, b) => compare(a.last_seen, b.last_seen, true)).slice(0, mostOffline)
     .map((it) => ({ ...it, id: shippedBy(it.id) }));

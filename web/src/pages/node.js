@@ -23,9 +23,7 @@ const NodeFacts = ({ n }) => html`
   <dl class="facts">
     <${Fact} name="Id"><${Copied} text=${n.id} what="Node id" /></${Fact}>
     <${Fact} name="Ticket"><${Copied} text=${n.ticket} what="Node ticket" /></${Fact}>
-    ${n.endpoint_ticket && html`
-      <${Fact} name="Ticket for iroh 1.x">
-        <${Copied} text=${n.endpoint_ticket} what="Endpoint ticket" /></${Fact}>`}
+    <${Fact} name="Ticket for iroh 1.x"><${Copied} text=${n.endpoint_ticket} what="Endpoint ticket" /></${Fact}>
     <${Fact} name="Addresses">
       ${n.addresses.length ? html`
         <ul class="plain-list">
@@ -87,7 +85,7 @@ function P2pSwitch({ state }) {
   if (state === 'disabled')
     return html`<span class="muted">by the setting p2p.enabled</span>`;
   const press = async () => {
-    if (isOn && !(await isStopConfirmed(node.value?.peers?.connected ?? 0))) return;
+    if (isOn && !(await isStopConfirmed(node.value?.peers.connected ?? 0))) return;
     setBusy(true);
     try {
       await switchP2p(!isOn);
@@ -125,7 +123,7 @@ function Parts() {
 
 /** @param {{ n: Rest.Node }} props */
 const NotBound = ({ n }) => {
-  const list = [...(n.p2p?.not_bound ?? []), ...(n.http_not_bound ?? [])];
+  const list = [...n.p2p.not_bound, ...n.http_not_bound];
   return list.length > 0 && html`
     <ul class="parts" aria-label="Addresses that could not be bound">
       ${list.map((text) => html`<li class="part" key=${text}>
@@ -161,12 +159,11 @@ function HealthCard() {
         <${Fact} name="Peer-to-peer"><span class="switch-row">
           <span class=${`state ${tone}`} data-p2p=${state}>${word}</span>
           ${!lostAt.value && html`<${P2pSwitch} state=${n.p2p_state} />`}</span></${Fact}>
-        ${n.peers && html`
-          <${Fact} name="Other nodes"><a href=${hrefOf('machines')}>
-            <strong class="num">${n.peers.connected}</strong> connected</a>
-            <span class="muted"> of ${n.peers.known} known</span></${Fact}>`}
+        <${Fact} name="Other nodes"><a href=${hrefOf('nodes')}>
+          <strong class="num">${n.peers.connected}</strong> connected</a>
+          <span class="muted"> of ${n.peers.known} known</span></${Fact}>
       </dl>
-      ${n.p2p?.error && html`<p class="transfer-error">${withCode(n.p2p.error)}</p>`}
+      ${n.p2p.error && html`<p class="transfer-error">${withCode(n.p2p.error)}</p>`}
       <${Parts} />
       <${NotBound} n=${n} />
       <${NoCluster} n=${n} />
@@ -181,7 +178,7 @@ const cacheText = ({ hits, misses, evictions }) =>
   `${count(hits, 'hit')}${hits ? ` (${percent(hits, hits + misses)}%)` : ''}, ${
     count(misses, 'miss', 'misses')}, ${count(evictions, 'eviction')}`;
 
-/** An older node reports only the size. @param {{ bytes: number }} props */
+/** Until the figures have loaded, only the size is shown. @param {{ bytes: number }} props */
 function CacheFacts({ bytes }) {
   useEffect(watchCache, []);
   const c = cache.value;

@@ -6,13 +6,12 @@ import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
-import { findVersions } from '../state/blobs.js';
 import { eventLog, readEarlier } from '../state/events.js';
 import { readNotableImages } from '../state/images.js';
 import { useHint } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
-import { isOlderNode, loadNode, node, nodeProblem, now, verdict, watchNode } from '../state/node.js';
+import { loadNode, node, nodeProblem, now, verdict, watchNode } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
@@ -35,11 +34,10 @@ import { Notices, ProblemList, Verdict } from '../components/verdict.js';
 
 const mostHappenings = 8;
 
-/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[], configs: Rest.Configuration[], halted: Rest.Rollout[] }} props */
+/** @param {{ files: Rest.File[], images: Rest.Image[], configs: Rest.Configuration[], halted: Rest.Rollout[] }} props */
 function Happened({ files, images, configs, halted }) {
   useEffect(watchUploadsTo, []);
-  const earlier = useHint(async () => (isOlderNode() ? [] : readEarlier('channel,rollout')),
-    { everyMs: 60_000, keys: [!node.value] });
+  const earlier = useHint(() => readEarlier('channel,rollout'), { everyMs: 60_000 });
   // An offline node that the problems name needs no second line.
   const named = verdict.value?.problems.flatMap((it) => it.subjects.join(', ').split(', ')) ?? [];
   const list = happenings({
@@ -70,19 +68,15 @@ const Replications = ({ images }) => images.flatMap(({ name, version, replicas }
 
 // ---- the page ---------------------------------------------------------------
 
-/**
- * The items include older versions and unnamed files, but the total is that of the page Files.
- * @returns {Promise<{ items: (Rest.File | Rest.Blob)[], total?: Rest.FileTotal } | null>}
- */
+/** The items include older versions and unnamed files, but the total is that of the page Files. */
 async function readNewestFiles() {
-  if (!node.value || whyNot('blobs:read')) return null;
+  if (whyNot('blobs:read')) return null;
   const filter = { limit: 12, sort: 'added', order: 'desc' };
-  if (isOlderNode()) return call('GET', routes.blobs(filter));
-  const [all, current] = await Promise.all([call('GET', routes.files(filter)), findVersions({ ...filter, limit: 1, versions: 'current' })]);
-  return { items: all.items, total: (current ?? all).total };
+  const [all, current] = await Promise.all([call('GET', routes.files(filter)), call('GET', routes.files({ ...filter, limit: 1, versions: 'current' }))]);
+  return { items: all.items, total: current.total };
 }
 
-const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
+const readConfigs = async () => (whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
 /** The map shows the first rollout. Rollouts that only wait for offline targets come last. @type {(it: Rest.Rollout) => number} */
 const rankOf = ({ state }) => (state === 'running' ? 0 : state === 'waiting' ? 2 : 1);
@@ -97,15 +91,14 @@ export function Overview() {
   for (const watch of [watchNode, watchStorage, watchMachines, watchPeers])
     useEffect(watch, []);
   const images = useHint(readNotableImages, { on: ['peer', 'tag', 'image', 'replicas'] });
-  const configs = useHint(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
+  const configs = useHint(readConfigs, { on: ['config', 'rollout'] });
   const open = configs?.filter((it) => it.staged || /running|halted/.test(it.release?.state ?? '')) ?? [];
   const underWay = useHint(() => readUnderWay(open),
     { on: rolloutEvents, everyMs: pollMs, keys: [open.map(rolloutName).join()] }) ?? [];
   const { few, toggle } = useFew(underWay, 3);
   // The card shows a halt, so the problems do not repeat it.
   const halts = few.filter((it) => stateOf(it) === 'halted');
-  const files = useHint(readNewestFiles,
-    { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
+  const files = useHint(readNewestFiles, { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'] });
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
       about=${html`<${Verdict} />`}>

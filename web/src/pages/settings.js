@@ -9,7 +9,7 @@ import { curl } from '../state/curl.js';
 import { watchMachines } from '../state/nodes.js';
 import { node } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
-import { isChanged, isShareable, useSettings } from '../state/settings.js';
+import { isChanged, useSettings } from '../state/settings.js';
 import { Badge, Button, CopyButton, elementsOf, withCode, withText } from '../components/controls.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
 import {
@@ -69,7 +69,7 @@ export function Settings() {
   const groups = items && groupsOf(items.filter((it) => {
     const all = `${it.name} ${subjectOf(it)} ${it.help} ${it.text} ${settingText(it)} ${
       isSetAtRunTime(it) ? 'this node' : sourceNames[it.source]}`.toLowerCase();
-    return words.every((word) => all.includes(word)) && (!isEditableOnly || isShareable(it)) && (!isChangedOnly || isChanged(it));
+    return words.every((word) => all.includes(word)) && (!isEditableOnly || it.shareable) && (!isChangedOnly || isChanged(it));
   }));
   /** @type {{ title?: string, cell: (setting: Setting) => unknown }[]} */
   const columns = [
@@ -77,7 +77,7 @@ export function Settings() {
     { title: 'Value', cell: valueCell },
     { title: 'Source', cell: sourceCell },
     { cell: (setting) => html`<${Button} kind="small" aria-label=${`Change ${setting.name}`}
-      why=${isShareable(setting) ? why
+      why=${setting.shareable ? why
         : 'Each node has its own value. Set it in the node’s configuration file, environment or flags.'}
       onClick=${() => openChange({ setting, onChanged })}>Change<//>` },
   ];

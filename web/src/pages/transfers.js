@@ -124,7 +124,7 @@ const UploadTo = ({ u }) => {
   const isOn = u.state === 'running';
   return html`
     <li class="upload-to" data-id=${u.id} data-state=${u.state}>
-      <p><a class="source-name" href=${hrefOf('machines', u.peer)} title=${u.peer}>
+      <p><a class="source-name" href=${hrefOf('nodes', u.peer)} title=${u.peer}>
           ${visible(nameOf(u.peer)) || shortHash(u.peer)}</a>
         ${isOn ? ' is downloading ' : ` downloaded ${size(u.bytes)} of `}<span class="file-name">${titleOf(u)}</span></p>
       <p class="facts-line"><span title=${exact(u.bytes)}>${isOn ? size(u.bytes) : 'From this node'}</span>${' · '}${
@@ -181,7 +181,7 @@ const Amount = ({ bytes, bps }) => html`
 /** @param {{ p: Rest.TransferStats['peers'][number] }} props */
 const PeerTotals = ({ p }) => html`
   <tr data-id=${p.id}>
-    <th scope="row"><a href=${hrefOf('machines', p.id)}>
+    <th scope="row"><a href=${hrefOf('nodes', p.id)}>
       ${visible(nameOf(p.id)) || shortHash(p.id)}</a></th>
     <${Amount} bytes=${p.in} bps=${p.in_bps} /><${Amount} bytes=${p.out} bps=${p.out_bps} />
   </tr>`;
@@ -219,7 +219,6 @@ function SlowMode() {
   const l = limits.value;
   return html`
     <${Button} kind="switch" role="switch" aria-checked=${String(Boolean(l?.slow_mode))} scope="node:write"
-      why=${l && !l.slow_mode_limits ? 'This node runs an older version, which has no slow mode.' : ''}
       doing="Switching slow mode" onClick=${() => l && patchLimits({ slow_mode: !l.slow_mode })}>
       Slow mode<//>`;
 }

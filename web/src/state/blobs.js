@@ -10,14 +10,13 @@ export const fileEvents = ['blob_added', 'blob_removed', 'blob_state', 'tag', 'a
 
 export const fileFilter = signal({ state: '', q: '', versions: 'current' });
 
-/** A request with `versions` or `name`. Resolves with null on nodes up to 0.8.0, which refuse both. @param {Query} query */
-export const findVersions = (query) => find(call('GET', routes.files(query)), 'invalid_request');
-
-/** The versions of a name, or null. A URL cannot contain control characters. @type {(name: string | null, query: Query) => ReturnType<typeof findVersions>} */
-export const versionsOf = async (name, query) => (name && !/\p{Cc}/u.test(name) ? findVersions({ name, ...query }) : null);
-
-/** A page of the files. An older node ignores `versions`, and lists all of them. @param {Query} query */
-export const listFiles = async (query) => await findVersions(query) ?? call('GET', routes.files({ ...query, versions: '' }));
+/**
+ * The versions of a name, or null. A URL cannot contain control characters, and the node refuses a name of more than 255 bytes.
+ * @param {string | null} name
+ * @param {Query} query
+ */
+export const versionsOf = async (name, query) =>
+  (name && !/\p{Cc}/u.test(name) ? find(call('GET', routes.files({ name, ...query })), 'invalid_request') : null);
 
 /** @param {{ state?: string, q?: string, versions?: string }} change */
 export function setFilter(change) {

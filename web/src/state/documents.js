@@ -183,11 +183,9 @@ export const keyPrefix = signal('');
 async function readKeys(cursor) {
   const id = idOn('docs');
   if (!id) return { items: [], next: null };
-  const filter = { limit: keysPerPage, prefix: keyPrefix.value };
-  /** Nodes up to 0.6.0 refuse `values`. @param {string} from */
-  const read = async (from) =>
-    await find(call('GET', routes.docEntries(id, { ...filter, cursor: from, values: 'true' })), 'invalid_request') ??
-    call('GET', routes.docEntries(id, { ...filter, cursor: from }));
+  const filter = { limit: keysPerPage, prefix: keyPrefix.value, values: 'true' };
+  /** @param {string} from */
+  const read = (from) => call('GET', routes.docEntries(id, { ...filter, cursor: from }));
   let page = await read(cursor);
   while (!page.items.length && page.next != null) page = await read(page.next);
   await identifyAuthors(id, page.items);
@@ -341,25 +339,19 @@ function valueChanged(entry) {
 }
 
 /**
- * Conditions of a write: `version`: the value still has it; `unless` '*': the key has
- * no value; `prefix` 'true': longer keys that begin with this one may be removed.
- * @typedef {{ version?: string, unless?: string, prefix?: string }} WriteOptions
+ * The value must still have `version`. Without `version`, the key must have no value.
+ * @type {(entry: Key, body: File | Uint8Array, version?: string) => Promise<void>}
  */
-
-/** @type {(entry: Key, body: File | Uint8Array, options?: WriteOptions) => Promise<void>} */
-export async function putValue(entry, body, { version, unless, prefix } = {}) {
-  const path = routes.docEntry(route.value.id, entry, { prefix });
-  const headers = {
-    ...(version && { 'If-Match': version }), ...(unless && { 'If-None-Match': unless }),
-  };
-  const written = await call('PUT', path, body, headers);
+export async function putValue(entry, body, version) {
+  const written = await call('PUT', routes.docEntry(route.value.id, entry), body,
+    version ? { 'If-Match': version } : { 'If-None-Match': '*' });
   chooseKey(written);
   keys.changed();
 }
 
-/** @type {(entry: Key, options?: WriteOptions) => Promise<void>} */
-export async function deleteKey(entry, { prefix } = {}) {
-  await call('DELETE', routes.docEntry(route.value.id, entry, { prefix }));
+/** @param {Key} entry */
+export async function deleteKey(entry) {
+  await call('DELETE', routes.docEntry(route.value.id, entry));
   chooseKey(null);
   keys.changed();
 }

@@ -81,21 +81,16 @@ function listen(stop) {
   let heardAt = 0; // or tried to connect
   /** @type {EventSource | null} */
   let source = null;
-  const open = (wantsStatus = true) => {
+  const open = () => {
     source?.close();
     if (wantedLogin.value || stop.aborted) return;
     heardAt = Date.now();
-    source = new EventSource(routes.events(wantsStatus ? { status: 'true' } : {}));
+    source = new EventSource(routes.events({ status: 'true' }));
     source.onopen = () => {
       heardAt = Date.now();
       publish({ connection: 'live', isStale: false });
     };
     source.onerror = () => {
-      // Another member may be older than 0.7.0, and refuse the parameter.
-      if (machine && wantsStatus && source?.readyState === EventSource.CLOSED) {
-        open(false);
-        return;
-      }
       publish({ connection: 'lost' });
       // A browser does not reconnect after an answer that was not a stream.
       if (source?.readyState === EventSource.CLOSED) setTimeout(open, 2000);
@@ -165,7 +160,7 @@ export function startEvents(onEvent) {
 // ---- the list ---------------------------------------------------------------
 
 /**
- * `n` numbers the events of this tab; `at` is 0 for the earlier events of a node before 0.7.0.
+ * `n` numbers the events of this tab.
  * @typedef {{ n: number, at: number, type: string, data: any, id?: string }} LoggedEvent
  */
 

@@ -1,7 +1,7 @@
 // The images that this browser uploads, and the imports that it has started. Both continue while
 // another page is shown.
 import { signal } from '@preact/signals';
-import { asProblem, call, callAll, find, hint } from '../api/client.js';
+import { asProblem, call, callAll, hint } from '../api/client.js';
 import { uploadImage } from '../api/resumable.js';
 import { routes } from '../api/routes.js';
 import { refOf } from '../lib/images.js';
@@ -39,10 +39,9 @@ export async function readNotableImages() {
   if (whyNot('images:read')) return { items: [], total: 0 };
   const first = await call('GET', routes.images());
   if (first.next === null) return { items: first.items, total: first.items.length };
-  const page = await find(call('GET', routes.images({ brief: 'true', limit: 1000 })), 'invalid_request');
-  const items = !page ? await callAll(routes.images) // 0.7.0 and older
-    : [...page.items, ...await callAll((filter) => routes.images({ brief: 'true', ...filter }), page.next)];
-  return { items, total: page?.total ?? items.length };
+  const page = await call('GET', routes.images({ brief: 'true', limit: 1000 }));
+  const items = [...page.items, ...await callAll((filter) => routes.images({ brief: 'true', ...filter }), page.next)];
+  return { items, total: page.total ?? items.length };
 }
 
 /** @type {Promise<unknown>} */

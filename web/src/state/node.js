@@ -1,16 +1,14 @@
 // The node itself: who it is, the state of its parts, and its p2p engine.
 import { signal } from '@preact/signals';
-import { asProblem, call, callHealth, find, hint } from '../api/client.js';
+import { asProblem, call, callHealth, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { parseReadyz } from '../lib/health.js';
-import { findingsOfParts, verdictOfOlderNode } from '../lib/verdict.js';
 import { lostAt } from './events.js';
 import { poll } from './loading.js';
 import { isConsumer } from './login.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { Part } from '../lib/health.js' */
-/** @import { Verdict } from '../lib/verdict.js' */
 
 /** @type {Signal<Rest.Node | null>} */
 export const node = signal(null);
@@ -62,20 +60,14 @@ async function readHealth() {
 const polledHealth = poll(readHealth, 10_000);
 export const watchHealth = polledHealth.watch;
 
-/** @type {Signal<Verdict | null>} */
+/** @type {Signal<Rest.Verdict | null>} */
 export const verdict = signal(null); // null until loaded
 
-/** @type {Verdict} */
+/** @type {Rest.Verdict} */
 const noVerdict = { state: 'unknown', reason: 'the node has not sent its findings', problems: [], notices: [] };
 
-async function readVerdict() {
-  const response = await find(call('GET', routes.findings(Date.now())), 'route_not_found'); // up to 0.4.0
-  return response ? response.verdict ?? verdictOfOlderNode(response.items)
-    : verdictOfOlderNode(findingsOfParts(parseReadyz(await callHealth(routes.readyz()))));
-}
-
 const polledVerdict = poll(async () => {
-  verdict.value = await hint(readVerdict()) ?? noVerdict;
+  verdict.value = (await hint(call('GET', routes.findings(Date.now()))))?.verdict ?? noVerdict;
 }, 5000);
 export const watchVerdict = polledVerdict.watch;
 
@@ -93,6 +85,3 @@ export async function switchP2p(isOn) {
     healthChanged();
   }
 }
-
-/** Released versions lack /files and /shares. They also report no feature level. */
-export const isOlderNode = () => node.value?.cluster?.feature_level === undefined;

@@ -99,7 +99,7 @@ function stateOf(member, peer, drawn, drain) {
   return member?.state ?? peer?.state ?? (drawn?.state === 'lost' ? 'offline' : 'online');
 }
 
-const leastFree = 16 * 2 ** 20; // bytes; an older node does not report its usage
+const leastFree = 16 * 2 ** 20; // bytes; for a member whose usage the topology lacks
 const newest = computed(() => newestOf((machines.value ?? []).map((it) => it.version)));
 
 /** @type {(id: string, member?: Rest.ClusterNode, peer?: Rest.Peer) => NodeRow} */

@@ -1,6 +1,6 @@
 // The files that other nodes offer to this user. Every user who may read files can look up a complete
 // name. Lists and parts of names need forwarded requests, which each node authorizes itself.
-import { call, find, hint } from '../api/client.js';
+import { call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { count, visible } from '../lib/format.js';
 import { isName } from '../lib/input.js';
@@ -26,11 +26,8 @@ export const mayListOthers = () => !whyNotForward() && /member|secret/.test(node
 /** @type {(from: Rest.ClusterNode, q: string, versions?: string) => Promise<{ offers: Offer[], isCut: boolean }>} */
 async function listOn(from, q, versions) {
   const via = from.self ? '' : from.id;
-  const filter = { q, state: 'complete', limit: mostHashes, sort: 'added', order: 'desc' };
-  /** @type {{ items: (Rest.File | Rest.Blob)[], next: string | null }} */
-  const { items, next } = await find(call('GET', routes.filesOf(via, { ...filter, versions })), 'route_not_found', 'invalid_request') ??
-    await find(call('GET', routes.filesOf(via, filter)), 'route_not_found') ??
-    await call('GET', routes.blobsOf(via, filter));
+  const filter = { q, versions, state: 'complete', limit: mostHashes, sort: 'added', order: 'desc' };
+  const { items, next } = await call('GET', routes.filesOf(via, filter));
   // Images and configurations have their own pages on every node.
   const offers = items.filter((it) => !holdsText(it)).map((it) => ({ ...it, name: ownName(it), holders: [from.id], via }));
   return { offers, isCut: Boolean(next) };
@@ -63,7 +60,7 @@ function merge(offers) {
  * `missing` are the ids of the full members that were offline, refused, or did not respond in time.
  * Consumers are queried only for a search, because a request makes this node connect to them.
  * @param {string} text '': all files
- * @param {string} [versions] as for GET /files; older nodes list all versions
+ * @param {string} [versions] as for GET /files
  */
 export async function findOffers(text, versions) {
   if (!await mayLoad('blobs:read')) return { offers: [], missing: [], isCut: false };

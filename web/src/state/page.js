@@ -33,13 +33,6 @@ export const morePages = [
   { name: 'events', title: 'Events', of: 'logs' },
 ];
 
-/** The names of pages in released versions, and titles that differ from the name. */
-const oldNames = new Map([
-  ['topology', 'nodes'], ['peers', 'nodes'], ['machines', 'nodes'], ['log', 'logs'], ['documents', 'docs']]);
-
-/** @param {string} name */
-const currentName = (name) => oldNames.get(name) ?? name;
-
 /** @param {string} part */
 function decoded(part) {
   try {
@@ -52,7 +45,7 @@ function decoded(part) {
 /** `parts` follow the page's name. `part` is the first of them, and `id` too if it is an id. */
 function readRoute() {
   const [, name = '', ...parts] = location.hash.split('/').map(decoded);
-  const page = [...pages, ...morePages].find((p) => p.name === currentName(name)) ?? pages[0];
+  const page = [...pages, ...morePages].find((p) => p.name === name) ?? pages[0];
   const [part = ''] = parts;
   return { page, parts, part, id: /^[0-9a-f]{64}$/.test(part) ? part : '' };
 }
@@ -87,14 +80,14 @@ addEventListener('beforeunload', (event) => {
  * outlive their page, and must not request the next page's id as their own.
  * @type {(page: string) => string}
  */
-export const idOn = (page) => (route.value.page.name === currentName(page) ? route.value.id : '');
+export const idOn = (page) => (route.value.page.name === page ? route.value.id : '');
 
 /**
  * A part may contain any character, including "/". Empty parts are omitted.
  * @type {(page: string, ...parts: (string | null | undefined)[]) => string}
  */
 export const hrefOf = (page, ...parts) => `#/${page === 'overview' ? ''
-  : [currentName(page), ...parts].flatMap((it) => (it ? encodeURIComponent(it) : [])).join('/')}`;
+  : [page, ...parts].flatMap((it) => (it ? encodeURIComponent(it) : [])).join('/')}`;
 
 /** @type {(page: string, ...parts: (string | null | undefined)[]) => void} */
 export function go(page, ...parts) {

@@ -6,11 +6,11 @@ import { mayLoad } from './login.js';
 /** The events after which a rollout may be out of date. */
 export const rolloutEvents = ['rollout', 'channel', 'config', 'member', 'edited'];
 
-/** The rollouts of images, without their targets. An older node lacks the route. */
-export const readRules = async () => (await mayLoad('images:read') && await find(callAll(routes.rollouts), 'route_not_found')) || [];
+/** The rollouts of images, without their targets. */
+export const readRules = async () => (await mayLoad('images:read') && await callAll(routes.rollouts)) || [];
 
-/** Null if the rollout has just been removed, or if the node is older. @param {ReturnType<typeof routes.rollout>} path */
-const findRollout = (path) => find(call('GET', path), 'rollout_not_found', 'config_not_found', 'route_not_found');
+/** Null if the rollout has just been removed. @param {ReturnType<typeof routes.rollout>} path */
+const findRollout = (path) => find(call('GET', path), 'rollout_not_found', 'config_not_found');
 
 const mostDetailed = 8; // each costs a request, and makes the node query the targets
 

@@ -12,13 +12,6 @@ import { node } from './node.js';
  * @typedef {Rest.Setting & { shared: Rest.SharedSetting[] }} Setting
  */
 
-// For older nodes, which do not report `shareable`.
-const localNames =
-  /^(data_dir|(node|http|p2p|discovery|access|relay)\.|cluster\.(?!expire_after)|nbd\.listen|import\.allowed_hosts)/;
-
-/** @param {Rest.Setting} setting */
-export const isShareable = (setting) => setting.shareable ?? !localNames.test(setting.name);
-
 /** @param {Setting} setting */
 export const isChanged = ({ source, next, shared }) =>
   source !== 'default' || next != null || shared.length > 0;

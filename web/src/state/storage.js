@@ -17,7 +17,7 @@ export const storageChanged = polled.changed;
 export const watchStorage = polled.watch;
 
 /** @type {Signal<Rest.Cache | null>} */
-export const cache = signal(null); // null until loaded, and on an older node
+export const cache = signal(null); // null until loaded
 
 export const watchCache = poll(async () => {
   cache.value = await hint(call('GET', routes.cache())) ?? null;

@@ -3,7 +3,6 @@
 import { batch, computed, signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { byName } from '../lib/format.js';
 import { expireGraph, hasGhosts, isOffline, newGraph, updateGraph, withMembers } from '../lib/graph.js';
 import { flowsOf, smoothed } from '../lib/map/flows.js';
 import { poll } from './loading.js';
@@ -12,7 +11,7 @@ import { hasMemberList, machines, readMachines } from './nodes.js';
 import { isMissed, peers } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
-/** @import { Flow, FlowSource } from '../lib/map/flows.js' */
+/** @import { Flow } from '../lib/map/flows.js' */
 
 /** The hosts of a large cluster report less often. */
 const everyMs = () => Math.max(4000, 30 * graph.nodes.size);
@@ -22,8 +21,7 @@ export const picture = signal(0);
 /** @type {Signal<Problem | null>} */
 export const topologyProblem = signal(null);
 export const isFrozen = signal(false);
-/** @type {Signal<FlowSource>} */
-export const flowSource = signal('none');
+export const hasFlows = signal(false); // the latest response has them
 export const search = signal('');
 
 let sweeper = 0;
@@ -77,14 +75,14 @@ let isMapVisible = false;
 let omitsFlows = false; // in the latest request
 
 async function load() {
-  // A request for flows makes all hosts report them. An older node rejects the parameter.
-  omitsFlows = !isMapVisible && byName(node.peek()?.version ?? '', '0.7') > 0;
+  // A request for flows makes all hosts report them.
+  omitsFlows = !isMapVisible;
   const path = routes.topology(omitsFlows ? { flows: 'false' } : {});
   try {
     const [topology] = await Promise.all([!isFrozen.value && call('GET', path), readMachines()]);
     if (topology && !isFrozen.value)
       batch(() => {
-        flowSource.value = omitsFlows ? 'none' : topology.flows ? 'hosts' : 'links';
+        hasFlows.value = Boolean(topology.flows);
         show({ ...topology, flows: topology.flows && withPrevious(topology.flows) });
       });
     topologyProblem.value = null;
@@ -124,7 +122,7 @@ export const links = computed(() => {
 /** The fastest is first. */
 export const flows = computed(() => {
   const online = new Set(nodes.value.filter((it) => !isOffline(it)).map((it) => it.id));
-  return shown && flowSource.value !== 'none' ? flowsOf(shown, (id) => online.has(id)) : [];
+  return flowsOf(shown?.flows ?? [], (id) => online.has(id));
 });
 
 const membersById = computed(() => new Map(machines.value?.map((it) => [it.id, it])));

@@ -25,13 +25,6 @@ export const isCut = signal(false); // older transfers that ended were not read
 export const isOver = ({ state }) =>
   state === 'completed' || state === 'failed' || state === 'cancelled';
 
-/**
- * Null if unknown. An older node reports no estimate, so its rate is used.
- * @type {(t: Rest.Transfer) => number | null}
- */
-export const secondsLeft = (t) => (t.state === 'running' && t.rate_bps > 0 && t.size != null
-  ? t.remaining_s ?? (t.size - t.bytes_done) / t.rate_bps : null);
-
 /** @type {Partial<Record<Rest.TransferState, number>>} */
 const order = { running: 0, queued: 1, paused: 2 };
 /** @type {(transfer: Rest.Transfer) => number} */

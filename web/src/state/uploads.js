@@ -200,8 +200,8 @@ function sendFolder(u, onProgress) {
   const running = new Set();
   const rest = u.files.filter(({ path }) => isStorable(path))
     .sort((a, b) => b.file.size - a.file.size);
-  /** The files of failed batches are sent singly, which finds the unreadable ones and
-   * works with older nodes. @type {UploadFile[]} */
+  /** The files of failed batches are sent singly, which finds the unreadable ones.
+   * @type {UploadFile[]} */
   const singles = [];
   let sent = 0;
   let read = 0;

@@ -2,7 +2,6 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { numberText, size } from '../../lib/format.js';
-import { machine } from '../../lib/machine.js';
 import { titleOf } from '../../lib/names.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -10,11 +9,10 @@ import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
 import { machines } from '../../state/nodes.js';
-import { isOlderNode, node } from '../../state/node.js';
 import { hrefOf, say } from '../../state/page.js';
 import { ask, Button, Field, Icon, withText } from '../controls.js';
 import { revokeShare } from '../files/file_share.js';
-import { Choices, nodeName, OlderNode, When } from '../lists.js';
+import { Choices, nodeName, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
 /** @import { Columns } from '../lists.js' */
 
@@ -102,14 +100,11 @@ const columns = [
 ];
 
 export function Shares() {
-  const isAskable = !machine || Boolean(node.value && !isOlderNode());
-  const loaded = useLoad(async () => (isAskable ? call('GET', routes.shares()) : null),
-    { on: ['edited', 'access'], keys: [isAskable] });
+  const loaded = useLoad(() => call('GET', routes.shares()), { on: ['edited', 'access'] });
   const shares = loaded.data?.items;
   return html`
     <${Rule} />
-    <${Card} title="Shares">${node.value && !isAskable ? html`<${OlderNode} what="its shares" />`
-      : !shares ? html`<${Pending} of=${loaded} what="the shares" />`
+    <${Card} title="Shares">${!shares ? html`<${Pending} of=${loaded} what="the shares" />`
       : shares.length ? html`<${Table} label="Shares" rows=${shares} columns=${columns}
         keyOf=${(/** @type {Rest.Share} */ it) => it.id} />` : html`
         <${Empty} icon="share" title="Nothing is shared."

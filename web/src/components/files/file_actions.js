@@ -86,7 +86,7 @@ const HIDDEN_HOLDS = ['document', 'base', 'overlay', 'use', 'doubt'];
  */
 async function planDeletion(file) {
   const [status, held, versions] = await Promise.all([find(call('GET', routes.blobStatus(file.hash)), 'blob_not_found'),
-    find(call('GET', routes.fileHolds(file.hash)), 'blob_not_found', 'route_not_found'),
+    find(call('GET', routes.fileHolds(file.hash)), 'blob_not_found'),
     versionsOf(file.name, { versions: 'current' })]);
   const [names, holds] = [status?.names ?? [], held?.holds ?? []];
   const needs = holds.filter(({ kind, hash }) => (hash !== file.hash && kind !== 'cache') || HIDDEN_HOLDS.includes(kind));

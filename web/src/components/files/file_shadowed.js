@@ -3,7 +3,7 @@ import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
 import { call, callVersion, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
-import { fileEvents, findVersions } from '../../state/blobs.js';
+import { fileEvents } from '../../state/blobs.js';
 import { changeEach, edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { say } from '../../state/page.js';
@@ -59,7 +59,7 @@ async function offerMoves(shown) {
 }
 
 export function ShadowedFiles() {
-  const { data: page, problem, reload } = useLoad(() => find(findVersions(query), 'route_not_found'), { on: fileEvents, everyMs: 30_000 });
+  const { data: page, problem, reload } = useLoad(() => call('GET', routes.files(query)), { on: fileEvents, everyMs: 30_000 });
   if (problem && !page) return html`<${ProblemBox} problem=${problem} doing="Checking the tags" onRetry=${reload} />`;
   if (!page?.not_current) return null;
   const { items, not_current: total } = page;

@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
 import { isSignedChannel, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
 import { parseLabels } from '../../lib/input.js';
-import { asProblem, call, callVersion, find, once } from '../../api/client.js';
+import { call, callVersion, find, once } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
 import { changeEach, edit } from '../../state/lists.js';
@@ -39,8 +39,7 @@ function PlacementForm({ of, isForLater }) {
   const [kind, setKind] = useState(first);
   const labels = [...new Set(of.items.flatMap((it) => pairsOf(it.labels)))].sort();
   const number = { type: 'number', required: true, min: 1, max: 1000 };
-  const options = Object.entries(policies).map(([value, [title]]) => [value, title])
-    .filter(([value]) => value !== 'auto' || of.auto !== undefined); // released nodes lack it
+  const options = Object.entries(policies).map(([value, [title]]) => [value, title]);
   return html`
     <${Field} label="Placement" name="kind" options=${options} defaultValue=${first}
       onChange=${withText(setKind)} hint=${policies[kind][1]} />
@@ -56,7 +55,7 @@ function PlacementForm({ of, isForLater }) {
     ${(kind === 'count' || kind === 'auto') && html`
       <${Field} label="Spread across the values of a label (optional)" name="spread" placeholder="rack"
         defaultValue=${of.spread ?? ''} />`}
-    ${kind !== 'auto' && of.later !== undefined && html`<${Choices} legend="Later versions" name="later"
+    ${kind !== 'auto' && html`<${Choices} legend="Later versions" name="later"
       choices=${[{ value: 'true', text: 'Also apply this to versions that are added later', isOn: isForLater }]} />`}`;
 }
 
@@ -94,9 +93,9 @@ export async function prefetch(im) {
 
 const vmsStay = 'Running VMs keep their disks.';
 
-/** Nodes before 0.4.0 lack the route. @param {string} name */
+/** @param {string} name */
 export const readHistory = async (name) =>
-  (await find(call('GET', routes.imageHistory(name)), 'route_not_found', 'image_not_found'))?.channels ?? [];
+  (await find(call('GET', routes.imageHistory(name)), 'image_not_found'))?.channels ?? [];
 
 /** With `etag`, the move fails if the channel has changed.
  * @type {(name: string, channel: string, version: string, etag?: string) => Promise<void>} */
@@ -106,7 +105,7 @@ async function setChannel(name, channel, version, etag) {
 }
 
 /**
- * What the node says about a move of the channel. An older node rejects the request, and says nothing.
+ * What the node says about a move of the channel. It rejects an invalid name, which the user may still be typing.
  * @param {{ name: string, version: string, channel: string }} props
  */
 function MoveWarnings({ name, version, channel }) {
@@ -170,8 +169,7 @@ export async function rollBack(name, channel) {
   // The channel has not moved yet, so ending the preload is the rollback, unless its promotion has died.
   if (preload?.preloading && (preload.attended || preload.promotion === false)) return endPreload(preload);
   // The ETag is read before the history, so the move fails if the channel has moved since either.
-  const { json, version: etag } = await callVersion('GET', routes.image(name, channel));
-  const im = /** @type {Rest.Image} */ (json);
+  const { json: im, version: etag } = await callVersion('GET', routes.image(name, channel));
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
   const targets = rollbackTargets(channel, im.version, versions, history);
   if (!targets.choices.length) throw new Error('No earlier version exists.');
@@ -187,20 +185,8 @@ export async function rollBack(name, channel) {
   });
 }
 
-/**
- * Deletes a version or a channel. A released node rejects `report`, and so gives no result.
- * @type {(name: string, version: string, hash?: string | null) => Promise<Rest.ImageDeletion[]>}
- */
-async function deleteImage(name, version, hash) {
-  try {
-    const report = await call('DELETE', routes.image(name, version, { hash, report: 'true' }));
-    return report ? [report] : [];
-  } catch (error) {
-    if (asProblem(error).code !== 'invalid_request') throw error;
-    await call('DELETE', routes.image(name, version, { hash }));
-    return [];
-  }
-}
+/** Deletes a version or a channel. @type {(name: string, version: string, hash?: string | null) => Promise<Rest.ImageDeletion>} */
+const deleteImage = (name, version, hash) => call('DELETE', routes.image(name, version, { hash, report: 'true' }));
 
 /** @type {(title: string, reports: Rest.ImageDeletion[]) => void} */
 function sayDeleted(title, reports) {
@@ -215,7 +201,7 @@ function sayDeleted(title, reports) {
 export const deleteChannel = (im, channel) => confirmLoss({
   title: `Delete the channel ${channel}?`, confirm: 'Delete',
   lost: `Commands that name ${im.name}:${channel} will fail on all nodes. Version ${im.version} stays.`,
-  run: async () => sayDeleted(`${im.name}:${channel}`, await changeImages(deleteImage(im.name, channel))),
+  run: async () => sayDeleted(`${im.name}:${channel}`, [await changeImages(deleteImage(im.name, channel))]),
 });
 
 // ---- deleting ---------------------------------------------------------------
@@ -230,7 +216,7 @@ export async function deleteVersions(shown) {
   const isOne = doomed.length === 1;
   const title = isOne ? refOf(first) : first.name;
   const hash = isOne && first.conflict ? first.hash : null;
-  // Only a single version has `readers`, which released nodes report too.
+  // Only a single version has `readers`.
   const { readers = [] } = isOne ? await call('GET', routes.image(first.name, first.version)) : {};
   const users = new Set([...readers.filter((it) => it.hash === first.hash),
     ...doomed.flatMap((im) => im.in_use ?? [])].map(nodeName));
@@ -250,7 +236,10 @@ export async function deleteVersions(shown) {
       const reports = [];
       await changeImages(inTurn(() => changeEach([...new Set(doomed.map((im) => im.version))], 'deleted',
         // An earlier attempt may have deleted some of the versions.
-        async (version) => reports.push(...await find(deleteImage(first.name, version, hash), 'image_not_found') ?? []))));
+        async (version) => {
+          const report = await find(deleteImage(first.name, version, hash), 'image_not_found');
+          if (report) reports.push(report);
+        })));
       go('images', doomed.length < versions.length ? first.name : '');
       sayDeleted(title, reports);
     },

@@ -10,7 +10,6 @@ import { routes } from '../../api/routes.js';
 import { dropUpload, imageChanges, imageUploads, ownImports, startUpload } from '../../state/images.js';
 import { useLoad } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
-import { isOlderNode } from '../../state/node.js';
 import { go } from '../../state/page.js';
 import { dismiss, dismissed, isOver, loadTransfers, transfers, watchTransfers } from '../../state/transfers.js';
 import { ask, Bar, Button, Field, FormErrorText, withText } from '../controls.js';
@@ -66,10 +65,9 @@ function AddForm({ given }) {
     replicas && `--copies=${replicas}`, text && `--description=${text}`, isUrl && checksum && `--checksum=${checksum.trim()}`,
     isUrl && { raw: '--convert=raw', keep: '--no-unpack' }[then]].filter(Boolean);
   return html`
-    ${isOlderNode() ? html`<p class="muted">This node runs an older version, which cannot import from a URL.</p>` : html`
     <div class="image-choice" role="radiogroup" aria-label="Source">${['File', 'URL'].map((it) => html`
       <label class="check"><input type="radio" name="source" value=${it} checked=${source === it}
-        onChange=${() => { setSource(it); setPath(''); }} />${it === 'URL' ? 'Import from a URL' : 'Upload a file'}</label>`)}</div>`}
+        onChange=${() => { setSource(it); setPath(''); }} />${it === 'URL' ? 'Import from a URL' : 'Upload a file'}</label>`)}</div>
     ${source === 'File' ? html`
       <${Field} key="file" label="File" name="file" type="file" class="image-file" required onChange=${withText(setPath)}
         hint="A raw, qcow2, VMDK, VHDX or ISO file. An interrupted upload continues where it stopped." />` : html`

@@ -27,7 +27,7 @@ import { readTrust } from '../signing.js';
 
 const scope = 'images:write';
 
-/** The replicas that are present and wanted. A released node does not list them. @param {Rest.Image} im */
+/** The replicas that are present and wanted. Only the list of images has them. @param {Rest.Image} im */
 export function replicaBadge(im) {
   if (!im.replicas) return 'unknown';
   const { wanted, online, fetching, refused = 0 } = im.replicas;
@@ -41,8 +41,7 @@ export function replicaBadge(im) {
 
 /** @param {Rest.Image[]} versions */
 export const usersText = (versions) =>
-  someOf([...new Set(versions.flatMap(usersOf).map(nodeName))], 2) ||
-  (versions[0].in_use ? '–' : 'unknown');
+  someOf([...new Set(versions.flatMap(usersOf).map(nodeName))], 2) || '–';
 
 /** useLoad() that also reloads after events and this browser's changes, and every second while replicas are fetched.
  * @type {<Data extends { versions: Rest.Image[] }>(read: () => Promise<Data>, key: string) => ReturnType<typeof useLoad<Data>>} */
@@ -90,8 +89,7 @@ function Versions({ versions, shown }) {
   const few = all.filter((im, i) => all.length < 7 || i < 4 || im === shown || im.channels.length || im.conflict);
   return html`
     <${Card} title="Versions" className="image-versions" actions=${html`
-      <${Button} kind="small" scope=${scope} why=${shown.in_use ? '' : 'This node runs an older version.'}
-        onClick=${() => keepVersions(shown.name)}>Delete old versions<//>
+      <${Button} kind="small" scope=${scope} onClick=${() => keepVersions(shown.name)}>Delete old versions<//>
       <${Menu} label=${`More for ${shown.name}`} items=${[
         { label: 'Delete all versions…', scope, danger: true, doing: 'Deleting', run: () => deleteVersions(versions) }]} />`}>
       <${Table} label="Versions" columns=${columns} rows=${showsAll ? all : few}
@@ -162,8 +160,7 @@ function Users({ im }) {
       <ul class="facts wrap">${few.map((it) => html`<li><a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a>
         ${it.uses.slice(0, 10).map((use) => html`<p class="hint">${use}</p>`)}
         ${it.uses.length > 10 && html`<p class="hint">and ${it.uses.length - 10} more</p>`}</li>`)}</ul>${toggle}`
-      : html`<p class="muted">${im.in_use ? `No VM has ${refOf(im)} open, and none has read it over HTTP in the last day.`
-        : 'This node runs an older version, which does not track the use of images.'}</p>`}
+      : html`<p class="muted">No VM has ${refOf(im)} open, and none has read it over HTTP in the last day.</p>`}
     <//>`;
 }
 

@@ -3,7 +3,6 @@ import { html } from 'htm/preact';
 import { count, size, visible } from '../../lib/format.js';
 import { cellsOf, nodeName, refOf, someOf } from '../../lib/images.js';
 import { isConsumer } from '../../state/login.js';
-import { isOlderNode } from '../../state/node.js';
 import { hrefOf } from '../../state/page.js';
 import { Badge, Button, Fact } from '../controls.js';
 import { changePlacement, pairsOf } from './image_actions.js';
@@ -85,7 +84,6 @@ export function Replicas({ im, of }) {
             <b>${name}</b> <span>${words}</span></li>`)}
       </ul>
       <${Savings} cells=${cells} />
-      ${isOlderNode() && html`<p class="muted">This node runs an older version, which does not know the progress of other nodes.</p>`}
       <details class="image-details"><summary>Reasons for each node</summary>
         <${Table} label="Reasons for each node" rows=${cells} keyOf=${(/** @type {Cells[0]} */ it) => it.node} columns=${[
           { title: 'Node', cell: (/** @type {Cells[0]} */ it) => html`<a href=${hrefOf('nodes', it.node)}>${it.name}</a>` },

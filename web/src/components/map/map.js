@@ -11,7 +11,7 @@ import { clusterStrokes } from '../../lib/map/scene.js';
 import { now } from '../../state/node.js';
 import { rowOf, rows } from '../../state/node_rows.js';
 import { idOn, units } from '../../state/page.js';
-import { flows, flowSource, isFrozen, links, matches, nodes, setMapVisible } from '../../state/topology.js';
+import { flows, hasFlows, isFrozen, links, matches, nodes, setMapVisible } from '../../state/topology.js';
 import { stats } from '../../state/transfers.js';
 import { Button } from '../controls.js';
 import { LoneNode } from './map_lone.js';
@@ -104,8 +104,8 @@ export function TopologyMap({ search, statusOf, quantity, rollout, isBrief }) {
   const input = useMemo(() => ({ layout, nodes: byId, links: lines, flows: traffic, totals, inBits, measure }),
     [layout, byId, lines, traffic, totals, inBits]);
   const strokes = useMemo(() => width > 0 && all.length > 0 && clusterStrokes(input), [layout, lines, traffic, inBits]);
-  const source = flowSource.value;
-  const sentence = useMemo(() => trafficText(traffic, byId, { inBits, source, rollout }), [traffic, byId, inBits, source, rollout]);
+  const isMeasured = hasFlows.value;
+  const sentence = useMemo(() => trafficText(traffic, byId, { inBits, isMeasured, rollout }), [traffic, byId, inBits, isMeasured, rollout]);
   const notes = useMemo(() => strokes && html`
     <div class="map-notes">
       ${!isBrief && html`<${Flows} input=${input} />`}

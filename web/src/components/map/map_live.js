@@ -9,7 +9,6 @@ import { progressText } from '../../lib/rollouts.js';
 import { readNotableImages } from '../../state/images.js';
 import { useHint } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
-import { isOlderNode, node } from '../../state/node.js';
 import { drainPoll } from '../../state/node_rows.js';
 import { hrefOf, route } from '../../state/page.js';
 import { readRules } from '../../state/rollouts.js';
@@ -25,7 +24,7 @@ const mostVersions = 5; // of one image, beside those with a channel or a runnin
 /** The subjects that the user may read, and that of a running rollout. */
 async function readSubjects() {
   const [{ items: images }, configs, rules] = await Promise.all([readNotableImages(),
-    !node.value || isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations), readRules()]);
+    whyNot('configs:read') ? [] : callAll(routes.knownConfigurations), readRules()]);
   const rule = rules.find((it) => it.state === 'running');
   const config = configs.find((it) => it.release?.state === 'running');
   return {
@@ -39,7 +38,7 @@ async function readSubjects() {
 /** Selects the image version or configuration that the map shows, and sums up its state. */
 export function MapTools() {
   useEffect(watchSubject, []);
-  const data = useHint(readSubjects, { on: ['image', 'config', 'rollout'], everyMs: 60_000, keys: [!node.value] });
+  const data = useHint(readSubjects, { on: ['image', 'config', 'rollout'], everyMs: 60_000 });
   // A rollout stays selected after its end, so that the map shows the result.
   useEffect(() => {
     const isKept = data?.paths.includes(defaultSubject.value);

@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import { duration, indirectPaths, milliseconds, rate, size, visible } from '../../lib/format.js';
 import { advice } from '../../lib/health.js';
 import { parseLabels } from '../../lib/input.js';
-import { addressOf, machine } from '../../lib/machine.js';
+import { addressOf } from '../../lib/machine.js';
 import { asProblem, call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { whyNotForward, whyNotOnConsumer } from '../../state/login.js';
@@ -30,11 +30,7 @@ const onlyTests = { isChange: false };
 
 /** @type {(row: NodeRow) => Promise<string>} */
 async function testConnection({ id, name, peer }) {
-  // Another node may run a released version, which can only ping a linked peer.
-  const r = machine && peer?.state === 'connected'
-    ? await call('POST', routes.peerPing(id), { count: 4 }, {}, onlyTests)
-      .then((ping) => ({ ...ping, rtt_ms: ping.rtt_ms.mean, path: peer.path, error_code: 'timeout' }))
-    : await call('POST', routes.connectTest(), { peer: id }, {}, onlyTests);
+  const r = await call('POST', routes.connectTest(), { peer: id }, {}, onlyTests);
   if (r.received) return `${r.received} of ${r.sent} replies in ${milliseconds(r.rtt_ms)}, ${
     indirectPaths[r.path?.kind ?? ''] ?? 'on a direct path'}.`;
   throw Object.assign(asProblem(new Error(`${name} is not reachable.`)), {

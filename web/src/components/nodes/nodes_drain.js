@@ -5,7 +5,6 @@ import { call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { whyNotOnConsumer } from '../../state/login.js';
 import { hasMemberList, machines } from '../../state/nodes.js';
-import { node } from '../../state/node.js';
 import { awaitDrainPoll, departing, drainPoll } from '../../state/node_rows.js';
 import { complain, go, idOn, say } from '../../state/page.js';
 import { ask, Bar, confirmLoss } from '../controls.js';
@@ -66,7 +65,7 @@ const Remaining = ({ drain }) => html`
 const isChecked = ({ safe, inventory }) => Boolean(safe) && inventory === 'complete';
 
 /** @type {Record<string, string>} */
-const uninspected = { offline: 'is offline', unsupported: 'runs an older release', pending: 'has not responded in time',
+const uninspected = { offline: 'is offline', unsupported: 'cannot report its content to this node', pending: 'has not responded in time',
   consumer: 'is a consumer' };
 
 /** @type {(drain: Rest.Drain, name: string) => unknown} */
@@ -128,7 +127,7 @@ async function endDrain({ id, name }) {
 
 /** The loss report; `null` if the node cannot make one, and `undefined` if no cluster remains. @param {NodeRow} row */
 const readLoss = async ({ id }) => ((await call('GET', routes.nodes())).items.length < 2 ? undefined
-  : find(call('GET', routes.memberDrain(id)), 'route_not_found', 'cluster_not_found', 'cluster_consumer'));
+  : find(call('GET', routes.memberDrain(id)), 'cluster_not_found', 'cluster_consumer'));
 
 /** @param {{ drain: Rest.Drain, name: string }} props */
 function OverlayWarning({ drain: { overlays = [], overlay_count: all = 0 }, name }) {
@@ -211,7 +210,7 @@ async function remove(row) {
   const { id, name } = row;
   const [drain, { items }] = await Promise.all([readLoss(row), call('GET', routes.invitations())]);
   const reusable = items.filter((it) => it.reusable).length;
-  const canDrain = drain?.inventory === 'complete' && !row.isConsumer && !whyNotAtLevel('Draining', 3);
+  const canDrain = drain?.inventory === 'complete' && !row.isConsumer;
   /** @type {(answer: Record<string, string>) => Promise<void>} */
   const removeNow = ({ revoke, drains }) => depart(id, async () => {
     const { revoked_invitations: revoked } = await call('DELETE',
@@ -270,10 +269,6 @@ export async function leave(row) {
 export const whyNotPermanent = (action) => whyNotOnConsumer() ||
   (machines.value?.find((m) => m.self)?.role === 'ephemeral' ? `An ephemeral member cannot ${action}.` : '');
 
-/** @type {(doing: string, level: number) => string} */
-const whyNotAtLevel = (doing, level) => ((node.value?.cluster?.feature_level?.current ?? level) < level
-  ? `${doing} needs feature level ${level}. Upgrade all members first.` : '');
-
 /** @type {(row: NodeRow) => MenuItem[]} */
 export function memberActions(row) {
   /** @type {(label: string, doing: string, run: (row: NodeRow) => Promise<void>, why?: string, danger?: boolean) => MenuItem} */
@@ -284,9 +279,9 @@ export function memberActions(row) {
   const noList = hasMemberList.value ? '' : 'The setting cluster.secret decides which nodes are members.';
   return [
     isDraining ? item('End drain', 'Ending the drain of', endDrain, whyNotOnConsumer())
-      : item('Drain…', 'Draining', startDrain, whyNotOnConsumer() || whyNotAtLevel('Draining', 3)),
+      : item('Drain…', 'Draining', startDrain, whyNotOnConsumer()),
     ...row.isOwn || row.isConsumer ? [] : [item('Demote…', 'Demoting', demote,
-      noList || whyNotPermanent('demote other nodes') || whyNotAtLevel('Demoting', 4), true)],
+      noList || whyNotPermanent('demote other nodes'), true)],
     row.isOwn ? item('Leave cluster…', 'Removing', leave, noList, true)
       : item('Remove…', 'Removing', remove, noList || whyNotPermanent('remove other nodes'), true),
   ];

@@ -41,8 +41,7 @@ const JoinHelp = () => html`
   <details class="cause"><summary>The node does not appear?</summary>
     <p>The command prints the cause on the new node. These causes are common:</p>
     <ul>
-      <li>The new node runs an older release, which the cluster’s feature level excludes. Upgrade
-        it to the version of this node.</li>
+      <li>The new node runs a release that is too old for this cluster. Upgrade it to the version of this node.</li>
       <li>A firewall blocks the UDP port of this node. Behind NAT, enter the public address under
         Other options.</li>
       <li>firnd is not running on the new node, or that node is already in a cluster.</li>
@@ -100,8 +99,7 @@ export const chooseInvitation = () => ask({
     <${Check} name="replace">Replace: each node is a consumer, and replaces an offline one of the same name</${Check}>`,
   run: ({ seconds, address, reusable, ephemeral, consumer, replace }) => addNode({
     expires_s: Number(seconds), reusable: Boolean(reusable), ephemeral: Boolean(ephemeral), ...addressesOf(address),
-    ...(consumer ? { consumer: true } : {}), // older nodes refuse these fields
-    ...(replace ? { consumer: true, replace: true } : {}),
+    consumer: Boolean(consumer || replace), replace: Boolean(replace),
   }),
 });
 

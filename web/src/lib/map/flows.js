@@ -3,9 +3,6 @@ import { percent, rate, visible } from '../format.js';
 /** @import { Identity } from './layout.js' */
 
 /** @typedef {{ from: string, to: string, bps: number }} Flow `from` sends `bps` bytes per second to `to` */
-/** @typedef {'hosts' | 'links' | 'none'} FlowSource the reports of all hosts, the rates of links, or nothing yet */
-
-const leastLinkBps = 20_000; // less on a link is the nodes' own traffic
 
 /** @type {(a: Flow, b: Flow) => number} */
 const byRate = (a, b) => b.bps - a.bps;
@@ -13,14 +10,8 @@ const byRate = (a, b) => b.bps - a.bps;
 /** @type {(flows: Flow[]) => number} */
 export const totalOf = (flows) => flows.reduce((sum, it) => sum + it.bps, 0);
 
-/**
- * The flows between online nodes, the fastest first. A node before 0.7.0 reports only the rates of links.
- * @type {(topology: { links: Rest.TopologyLink[], flows?: Flow[] }, isOnline: (id: string) => boolean) => Flow[]}
- */
-export const flowsOf = ({ links, flows }, isOnline) => (flows ?? links
-  .flatMap(({ from, to, rx_bps: rx, tx_bps: tx }) => [{ from, to, bps: tx }, { from: to, to: from, bps: rx }]
-    // A download causes acknowledgements in the other direction.
-    .filter(({ bps }) => bps >= Math.max(leastLinkBps, (rx + tx) / 20))))
+/** The flows between online nodes, the fastest first. @type {(flows: Flow[], isOnline: (id: string) => boolean) => Flow[]} */
+export const flowsOf = (flows, isOnline) => flows
   .filter(({ from, to, bps }) => bps > 0 && from !== to && isOnline(from) && isOnline(to)).sort(byRate);
 
 /** The sums between groups of nodes, the fastest first. A group's own traffic has equal ends. @type {(flows: Flow[], groupOf: (id: string) => string) => Flow[]} */
@@ -78,12 +69,11 @@ function shareText(flows, consumers, rollout) {
   return mutual && mutual < totalOf(flows) ? ` The hosts send each other ${percent(mutual, totalOf(flows))}% of it.` : '';
 }
 
-/** @type {(flows: Flow[], nodes: Map<string, Identity>, options: { inBits: boolean, source: FlowSource, rollout?: Rest.Rollout }) => string} */
-export function trafficText(flows, nodes, { inBits, source, rollout }) {
+/** @type {(flows: Flow[], nodes: Map<string, Identity>, options: { inBits: boolean, isMeasured: boolean, rollout?: Rest.Rollout }) => string} */
+export function trafficText(flows, nodes, { inBits, isMeasured, rollout }) {
   const consumers = new Set([...nodes.values()].filter((it) => it.role === 'consumer').map((it) => it.id));
   if (nodes.size < 2) return '';
-  if (source === 'none') return 'Measuring the traffic…';
-  if (source === 'links' && consumers.size > 1) return 'This node’s version does not report the traffic between consumers.';
+  if (!isMeasured) return 'Measuring the traffic…';
   return (flows.length ? ratesText(flows, nodes, inBits) : 'No data is moving.') +
     ([...nodes.values()].some((it) => it.role) ? shareText(flows, consumers, rollout) : '');
 }
