@@ -88,7 +88,7 @@ async function bundle() {
 async function notices() {
   const lines = [];
   for (const name of [
-    'preact', '@preact/signals', '@preact/signals-core', 'lean-qr', 'js-yaml', 'marked',
+    'preact', '@preact/signals', '@preact/signals-core', 'lean-qr', 'js-yaml', 'marked', 'diff',
   ]) {
     const from = path.join(here, 'node_modules', name, 'package.json');
     const { version, license } = JSON.parse(await readFile(from, 'utf8'));
@@ -97,7 +97,8 @@ async function notices() {
   return `/* firn web; Apache-2.0. Contains ${lines.join(', ')}.\n` +
     'MIT parts: Copyright (c) 2015-present Jason Miller; ' +
     '(c) 2022-present Preact Team; (c) 2021-2025 David Evans; ' +
-    '(C) 2011-2015 Vitaly Puzrin; (c) 2018+ MarkedJS; (c) 2011-2018 Christopher Jeffrey. */';
+    '(C) 2011-2015 Vitaly Puzrin; (c) 2018+ MarkedJS; (c) 2011-2018 Christopher Jeffrey.\n' +
+    'BSD part: Copyright (c) 2009-2015 Kevin Decker. */';
 }
 
 /** @type {(dir: string, base?: string) => Promise<string[]>} */

@@ -121,6 +121,9 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     chmodSync(join(site, 'mode'), 0o755);
     symlinkSync('same', join(site, 'link'));
     await atlas.succeed(['publish', 'site', site, '--exclude', 'gone', '--message', evil], options);
+    const numbered = (word) => Array.from({ length: 20_000 }, (_, i) => `${word} ${i}\n`).join('');
+    for (const word of ['old', 'new'])
+      await atlas.succeed(['publish', 'site-list', join(writeFiles(tempDir(t), { list: numbered(word) }), 'list')], options);
     for (const motd of ['one\n', 'two\n', 'three\n'])
       await atlas.succeed(['publish', 'site-motd', join(writeFiles(tempDir(t), { motd }), 'motd')], options);
     const { token } = await atlas.api('POST', '/tokens',
@@ -147,6 +150,13 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await reader.getByText('Page 2 of 2').waitFor();
     assert.equal(await reader.locator('.diff').count(), 1);
 
+    // The search ends early for a rewritten file, and a new file needs none.
+    await reader.goto(atlas.url('/#/configurations/site-list/diff'));
+    await card('site-list').getByText('too large to show completely').waitFor();
+    assert.deepEqual(await lines('site-list'), []);
+    await reader.goto(atlas.url('/#/configurations/site-list/diff/1'));
+    await card('site-list').getByText('@@ -0,0 +1,20000 @@').waitFor();
+
     await reader.goto(atlas.url('/#/configurations/site-motd/diff'));
     await card('site-motd').waitFor();
     assert.deepEqual(await lines('site-motd'), ['@@ -1,1 +1,1 @@', '-two', '+three']);
@@ -166,7 +176,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await reader.goto(atlas.url('/#/configurations/nginx/diff'));
     await reader.getByRole('alert').getByText('Ask an admin.').waitFor();
     await limited.close();
-    for (const name of ['site', 'site-motd']) await atlas.succeed(['publish', '--delete', name], options);
+    for (const name of ['site', 'site-list', 'site-motd']) await atlas.succeed(['publish', '--delete', name], options);
   });
 
   await t.test('a signed revision shows its key, and needs that key for a rollback', async () => {

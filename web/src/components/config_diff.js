@@ -1,8 +1,9 @@
 // The difference between two revisions of a configuration.
+import { structuredPatch } from 'diff';
 import { useMemo } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { currentOf } from '../lib/configs.js';
-import { byteString, changesOf, contentOf, rowsOf, unifiedDiff } from '../lib/diff.js';
+import { byteString, changesOf, contentOf, rowsOf } from '../lib/diff.js';
 import { keyText } from '../lib/documents.js';
 import { count, size, visible } from '../lib/format.js';
 import { callAll, callBytes } from '../api/client.js';
@@ -16,6 +17,7 @@ import { Card, Empty, Pending } from './page.js';
 /** @typedef {Change & { rows?: ReturnType<typeof rowsOf>, note?: string }} Compared */
 
 const mostBytes = 2 ** 19; // of a file that is compared
+const mostEdits = 1000; // lines; bounds the search, because any publisher chooses the input
 const pageLength = 10;
 
 /** The path "." stands for the folder itself, or for a single file.
@@ -26,6 +28,18 @@ async function readEntries(name, of) {
   const entries = await callAll((filter) => routes.configContent(name, { revision, ...filter }));
   return kind === 'file' ? [{ ...entries[0], path: '.', mode }] : [{ path: '.', kind, mode }, ...entries];
 }
+
+/** An empty range names the line before it. @type {(start: number, length: number) => string} */
+const rangeText = (start, length) => `${length ? start : start - 1},${length}`;
+
+/**
+ * The lines of the hunks that `diff -u` would print, or undefined if the texts differ too much. A new or
+ * removed file needs no search.
+ * @type {(before: string, after: string) => string[] | undefined}
+ */
+const unifiedDiff = (before, after) =>
+  structuredPatch('', '', before, after, '', '', { context: 3, maxEditLength: before && after ? mostEdits : Infinity })
+    ?.hunks.flatMap((it) => [`@@ -${rangeText(it.oldStart, it.oldLines)} +${rangeText(it.newStart, it.newLines)} @@`, ...it.lines]);
 
 /** @type {(name: string, change: Change, revisions: (Rest.Revision | undefined)[]) => Promise<Compared>} */
 async function compare(name, change, revisions) {
