@@ -197,15 +197,15 @@ test('the page', { skip: missing }, async (t) => {
       const it = await fake(tt);
       await open(tt, it);
       await until('it listens', () => it.streams.size === 1);
-      await until('all was read', () => it.count('GET /api/v1/files') === 1);
+      await until('all was read', () => it.count('GET /api/v1/files?limit=50') === 1);
       it.send('reset', { reason: 'gap' });
       await until('all is read again', () =>
         it.requests.filter((r) => r.url === '/api/v1/node').length === 2 &&
         it.count('GET /api/v1/transfers?limit') === 2 &&
-        it.count('GET /api/v1/files') === 2);
+        it.count('GET /api/v1/files?limit=50') === 2);
       for (let i = 0; i < 50; i++) it.send('blob_added', blob(9));
-      await until('the list is read', () => it.count('GET /api/v1/files') >= 3);
-      assert.ok(it.count('GET /api/v1/files') <= 4);
+      await until('the list is read', () => it.count('GET /api/v1/files?limit=50') >= 3);
+      assert.ok(it.count('GET /api/v1/files?limit=50') <= 4);
     });
 
   await t.test('listens once for all tabs, and hands over', async (tt) => {
@@ -219,7 +219,7 @@ test('the page', { skip: missing }, async (t) => {
     await two.waitForSelector(`.transfer[data-hash="${byte(7)}"]`);
     assert.equal(it.streams.size, 1);
     await one.close();
-    await until('the other listens', () => it.count('GET /api/v1/events') === 2);
+    await until('the other listens', () => it.count('GET /api/v1/events?status') === 2);
     await until('one listens', () => it.streams.size === 1);
     it.send('transfer', transfer(8, 'running'));
     await two.waitForSelector(`.transfer[data-hash="${byte(8)}"]`);
@@ -238,7 +238,7 @@ test('the page', { skip: missing }, async (t) => {
       const shows = (page, n) => page.waitForSelector(`.transfer[data-hash="${byte(n)}"]`);
       await listening(hasLocks ? 1 : 2);
       await setHidden(one, true);
-      await until('only the visible tab listens', () => it.count('GET /api/v1/events') === 2 && it.streams.size === 1);
+      await until('only the visible tab listens', () => it.count('GET /api/v1/events?status') === 2 && it.streams.size === 1);
       items.push(transfer(7, 'running'));
       it.send('transfer', items[0]);
       await shows(two, 7);

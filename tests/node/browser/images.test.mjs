@@ -31,7 +31,7 @@ test('a rollback offers the previous version only if it has the recorded content
 });
 
 test('deleting frees only the replicas that nothing else keeps', () => {
-  const version = (name, more) => ({ name, version: '1', hash: 'h', size: 9000, allocated_size: 100, ...more });
+  const version = (name, more) => ({ name, version: '1', hash: 'h', size: 9000, allocated_size: 100, in_use: [], overlays: [], ...more });
   const kept = (...nodes) => nodes.map((node) => ({ node, state: 'kept' }));
   const places = { 'a:1': [...kept('x', 'y'), { node: 'z', state: 'wanted' }], 'b:1': kept('x'),
     'pinned:1': [{ node: 'x', state: 'kept', pinned: true }] };

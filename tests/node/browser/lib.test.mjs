@@ -126,7 +126,7 @@ test('the worse of delay and loss names a link', () => {
 });
 
 test('the map calls only a replica or a pinned copy complete', () => {
-  const stateOf = (place) => imageStatus({ size: 10 }, { items: [
+  const stateOf = (place) => imageStatus({ size: 10, in_use: [], overlays: [] }, { items: [
     { node: 'origin', name: 'origin', state: 'none', pinned: true, connected: true, reason: '' },
     ...place ? [{ node: 'n', name: 'n', state: 'wanted', connected: true, reason: '', ...place }] : []] }, String)('n', false).text;
   assert.equal(stateOf({ progress: { state: 'failed', error: 'disk', bytes_done: 10 } }), 'failed, will retry');
@@ -321,7 +321,7 @@ test('every path that the page calls is in the description of the interface', ()
 });
 
 const well = {
-  node: { p2p_state: 'running', p2p: {} },
+  node: { cluster: { state: 'member' } },
   storage: { used: 10, free: 90 * 2 ** 30, quota: 0, by: { cache: { bytes: 0 } } },
   machines: [{ id: 'a', name: 'attic', self: true, connected: true },
     { id: 'b', name: 'barn', self: false, connected: true }],

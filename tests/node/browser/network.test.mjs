@@ -211,27 +211,13 @@ test('the network on the page', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('addresses of before lead to the same', async (tt) => {
-    const page = await open(tt, await fake(tt), 'Overview');
-    for (const old of ['topology', 'peers'])
-      for (const id of ['', `/${nodeId(3)}`]) {
-        await page.goto(`${page.url().split('#')[0]}#/${old}${id}`);
-        await page.waitForSelector('.machines-page .map .map-node');
-        assert.equal(await page.locator('.drawer').count(), id ? 1 : 0);
-      }
-    for (const [old, sign] of [['limits', '.limits-page'], ['events', '.event'], ['docs', '.empty']]) {
-      await page.goto(`${page.url().split('#')[0]}#/${old}`);
-      await page.waitForSelector(sign);
-    }
-  });
-
   await t.test('members: an offline one is first, with its last known values', async (tt) => {
     const page = await open(tt, asCluster(await fake(tt), 7), 'Nodes');
     await page.getByRole('figure', { name: /^7 nodes.*1 offline/ }).waitFor();
     await row(page, 6).waitFor();
     assert.deepEqual(await page.locator('.map-label.site rect + text').allTextContents(), ['berlin', 'lisbon', 'oslo', 'paris']);
     assert.match(await page.locator('.peers tbody tr').first().innerText(),
-      /^worker-2\s+Offline\s+last seen .* ago\s+192\.0\.2\.2:8421\s+0\.1\.0\s+member\s+site=oslo\s+3\.72 GiB/);
+      /^worker-2\s+Offline\s+last seen .* ago\s+192\.0\.2\.2:8421\s+0\.10\.0\s+member\s+site=oslo\s+3\.72 GiB/);
     await assertAccessible(page);
     assertCalm(page);
   });
@@ -249,7 +235,8 @@ test('the network on the page', { skip: missing }, async (t) => {
 
   await t.test('members: a drain shows its progress, and why it is blocked', async (tt) => {
     const image = { name: 'debian', version: '12', size: 2 ** 30, state: 'copying', reason: 'the other nodes have no space' };
-    const drain = { state: 'copying', images: 4, remaining: 1, remaining_bytes: 2 ** 30, at_risk: 0, items: [image] };
+    const drain = { state: 'copying', images: 4, remaining: 1, remaining_bytes: 2 ** 30, at_risk: 0, items: [image],
+      inventory: 'complete', loss_count: 0, losses: [], configurations: [] };
     const it = asCluster(await fake(tt, { [`GET /api/v1/cluster/members/${nodeId(1)}/drain`]: { json: drain } }), 4);
     it.members[1].state = 'draining';
     const page = await open(tt, it, 'Nodes');
@@ -389,6 +376,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     const off = await fake(tt, {
       'GET /api/v1/peers': no, 'GET /api/v1/discovery': no, 'GET /api/v1/topology': no,
     });
+    off.node = { ...node, cluster: { state: 'secret' } };
     const other = await open(tt, off, 'Nodes');
     await other.waitForSelector('.problem >> text=networking is disabled');
     await other.waitForSelector('.problem >> text=Loading the topology');

@@ -228,7 +228,7 @@ export class SimulatedCluster {
     this.step += 1;
     const { wanted, online } = this.#replicas();
     return {
-      replicas: 'all', auto: null, later: null, where: {}, spread: null, wanted, online, satisfiable: false,
+      replicas: 'all', auto: null, later: null, where: {}, spread: null, wanted, online, satisfiable: false, left_out: [],
       warning: `debian:13 has ${online} of ${wanted} replicas`,
       items: this.members.flatMap((it, n) => (it === this.special.consumer ? [] : this.#place(it, n))),
     };

@@ -30,6 +30,7 @@ case $* in
 esac
 `;
 const RECORDER = '#!/bin/sh\necho "${0##*/} $*" >>"$STATE/calls"\n';
+
 /** The property ExecStart, as `systemctl show` prints it. */
 const execStart = (flags) => `{ path=firnd ; argv[]=firnd ${flags} ; ignore_errors=no ; start_time=[n/a] ; pid=0 }\n`;
 

@@ -68,7 +68,7 @@ const icons = { files: 'folder', docs: 'file' };
 /** Remembered, so that the next visit shows the complete navigation before the node responds. */
 const hasCluster = remembered(`firn.cluster ${location.pathname}`, ['unknown', 'yes', 'no']);
 effect(() => {
-  if (node.value) hasCluster.value = node.value.cluster?.state === 'none' ? 'no' : 'yes';
+  if (node.value) hasCluster.value = node.value.cluster.state === 'none' ? 'no' : 'yes';
 });
 
 /** @param {Page} page */

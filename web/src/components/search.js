@@ -39,7 +39,7 @@ async function searchHere(text) {
    * @type {(list: (filter: Query) => Path<Page<{ name: string }>>) => Promise<string[]>} */
   const namesIn = async (list) => [...new Set((await items(call('GET', list({ limit: 1000 })))).map((it) => it.name))]
     .filter((name) => name.toLowerCase().includes(low));
-  const hasKeys = node.value?.cluster?.state === 'member';
+  const hasKeys = node.value?.cluster.state === 'member';
   const [machines, images, files, docs, configs, services, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
     items(call('GET', routes.images({ q: text }))),

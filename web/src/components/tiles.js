@@ -30,7 +30,7 @@ const Tile = ({ name, page, icon, figure, unit, children }) => html`
   </section>`;
 
 function NodesTile() {
-  const hasNoCluster = node.value?.cluster?.state === 'none';
+  const hasNoCluster = node.value?.cluster.state === 'none';
   const { online, total, sites } = nodeCounts(expected.value ?? [], hasNoCluster ? nodes.value : []);
   return html`
     <${Tile} name="Nodes" page="nodes" icon="nodes" unit="online"

@@ -74,7 +74,7 @@ export const isHolder = ({ state }) => state === 'kept' || state === 'surplus';
  * @param {Rest.Placement} placement
  * @param {number} size of the image
  */
-export function cellsOf({ items, warning, online = Infinity }, size) {
+export function cellsOf({ items, warning, online }, size) {
   const hasSource = items.some((it) => (isHolder(it) || it.pinned) && it.connected);
   // During a shortage, a surplus replica is still needed, unless the policy does not count it.
   const showsSurplus = !warning || items.filter((it) => isHolder(it) && it.connected).length > online;
@@ -102,11 +102,11 @@ export function cellsOf({ items, warning, online = Infinity }, size) {
 
 /** The registered overlays of a version, as its users. @param {Rest.Image} im */
 export const overlaysOf = (im) =>
-  (im.overlays ?? []).map((it) => ({ node: it.node, name: it.node_name, use: `overlay ${it.path ?? ''}` }));
+  im.overlays.map((it) => ({ node: it.node, name: it.node_name, use: `overlay ${it.path ?? ''}` }));
 
 /** The nodes that use a version, each with its VMs' use and its overlays. @param {Rest.Image} im */
 export function usersOf(im) {
-  const all = [...im.in_use?.map((it) => ({ ...it, use: it.open ? 'open now' : 'read in the last day' })) ?? [], ...overlaysOf(im)];
+  const all = [...im.in_use.map((it) => ({ ...it, use: it.open ? 'open now' : 'read in the last day' })), ...overlaysOf(im)];
   return [...new Map(all.map((it) => [it.node, it])).values()]
     .map((user) => ({ ...user, uses: all.filter((it) => it.node === user.node).map((it) => visible(it.use)) }));
 }
@@ -148,7 +148,7 @@ export function freedText(doomed, all, places) {
     const kept = nodesOf(others, isHolder);
     const used = same.filter((it) => usersOf(it).length);
     if (used.length) {
-      reasons.push(used.includes(im) ? `${im.overlays?.length ? 'VMs or overlays keep' : 'A VM or a recent download keeps'} ${refOf(im)}.`
+      reasons.push(used.includes(im) ? `${im.overlays.length ? 'VMs or overlays keep' : 'A VM or a recent download keeps'} ${refOf(im)}.`
         : `${refOf(im)} has the same content as ${someOf(used.map(refOf))}, which VMs or overlays use.`);
       continue;
     }

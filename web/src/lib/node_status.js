@@ -38,7 +38,7 @@ const arriving = (done, sources, word, remark) => ({
 export function imageStatus(im, placement, nameOf, rollouts = []) {
   const targets = new Map(rollouts.flatMap(({ targets: all = [], paused }) => all.map((it) => [it.node, { ...it, paused }])));
   const cells = new Map(cellsOf(placement, im.size).map((it) => [it.node, it]));
-  const users = new Set([...im.in_use ?? [], ...im.overlays ?? []].map((it) => it.node));
+  const users = new Set([...im.in_use, ...im.overlays].map((it) => it.node));
   return (id, isOffline) => {
     const it = cells.get(id);
     const target = targets.get(id);

@@ -12,10 +12,10 @@ export function peerSearch({ p2p, cluster }, sources) {
   const isLocal = running.includes('mdns') || running.includes('lan');
   const only = { isSearching: false, title: 'This is the only node' };
   // A cluster with a member list admits no discovered node.
-  if (cluster?.state === 'member') return { ...only, advice: 'To add a node, create an invitation, and run its command on the other machine.' };
-  if (cluster?.state === 'removed') return { ...only, advice: 'This node needs a new invitation to join a cluster.' };
+  if (cluster.state === 'member') return { ...only, advice: 'To add a node, create an invitation, and run its command on the other machine.' };
+  if (cluster.state === 'removed') return { ...only, advice: 'This node needs a new invitation to join a cluster.' };
   if (p2p.state !== 'running') return { ...only, advice: 'It looks for peers only while peer-to-peer networking is running.' };
-  const hasSecret = cluster?.state === 'secret';
+  const hasSecret = cluster.state === 'secret';
   const start = `Start firnd${hasSecret ? ' with the same cluster.secret' : ''} on another machine`;
   if (isLocal)
     return { isSearching: true, title: 'Looking for peers on the local network',

@@ -58,5 +58,5 @@ export function settingText(setting, text = setting.text) {
 export const zeroMeaning = ({ value, help }) => value === 0 && /; 0s?: ([^.,]+)/.exec(help)?.[1];
 
 /** The valid values in words, without an upper limit that only the integer type sets. @param {Rest.Setting} setting */
-export const allowedText = (setting) => setting.allowed?.replace(/from (\w+) to \d{19,}/, 'of at least $1')
+export const allowedText = (setting) => setting.allowed.replace(/from (\w+) to \d{19,}/, 'of at least $1')
   .replace('10MB/s', '10MiB/s').replace(/\b\d+[a-z]+(\/s)?/gi, (text) => settingText(setting, text));

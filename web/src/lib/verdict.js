@@ -17,9 +17,9 @@ const mostNames = 3;
  *   kept: number, capacity: number, isFull: boolean }}
  */
 export function storageUsage(s) {
-  const used = s.allocated ?? s.used;
-  const cache = s.by.cache.allocated ?? s.by.cache.bytes;
-  const kept = used - cache + (s.in_use?.cache ?? 0);
+  const used = s.allocated;
+  const cache = s.by.cache.allocated;
+  const kept = used - cache + s.in_use.cache;
   const capacity = kept + s.free;
   return { used, cache, kept, capacity, isFull: kept > fullShare * capacity };
 }
@@ -66,7 +66,7 @@ export function nodeCounts(members, drawn) {
 export function summaryOf({ node, machines, transfers, storage }, drawn = []) {
   const busy = (transfers ?? []).filter((t) => t.state === 'running').length;
   return [
-    machines && count(nodeCounts(machines, node.cluster?.state === 'none' ? drawn : []).online, 'node'),
+    machines && count(nodeCounts(machines, node.cluster.state === 'none' ? drawn : []).online, 'node'),
     busy > 0 && count(busy, 'transfer'),
     storage && `${size(storage.free)} free`,
   ].filter(Boolean).join(', ');

@@ -34,7 +34,7 @@ const downKey = 'download_bytes_per_s';
  * @typedef {object} LimitRowOf
  * @property {string} name
  * @property {string} id
- * @property {(l: Rest.Limits) => Rest.Rates | undefined} rates
+ * @property {(l: Rest.Limits) => Rest.Rates} rates
  * @property {(patch: Rest.LimitsPatch, change: Rest.RatesPatch) => void} put
  */
 
@@ -82,7 +82,7 @@ function patchOf(l, texts, isExempt) {
       if (text == null) continue;
       const value = parseSpeed(text);
       if (value == null) return { patch: {}, wrong: row.id + way };
-      if (value !== row.rates(l)?.[way]) row.put(patch, { [way]: value });
+      if (value !== row.rates(l)[way]) row.put(patch, { [way]: value });
     }
   if (isExempt != null && isExempt !== l.exempt_local)
     patch.exempt_local = isExempt;
@@ -137,7 +137,7 @@ function LimitRow({ l, row, texts, wrong, onText, inBits }) {
     return html`
       <td><${SpeedField} id=${`limit-${key}`} isBare=${true}
         label=${`${row.name}, ${label}`} isWrong=${wrong === key}
-        value=${texts[key] ?? speedText(row.rates(l)?.[way], inBits)}
+        value=${texts[key] ?? speedText(row.rates(l)[way], inBits)}
         onInput=${change} /></td>`;
   };
   return html`

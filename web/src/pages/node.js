@@ -31,7 +31,7 @@ const NodeFacts = ({ n }) => html`
         </ul>` : html`<span class="muted">none that other nodes can reach</span>`}</${Fact}>
     ${!!n.observed_addresses.length && html`
       <${Fact} name="Seen by peers at"><code class="wrap">${n.observed_addresses.join(', ')}</code></${Fact}>`}
-    ${!!n.relay_candidates?.length && html`
+    ${!!n.relay_candidates.length && html`
       <${Fact} name="Relay candidates">${n.relay_candidates.map((r) =>
         visible(r.name ?? r.id.slice(0, 10)) + (r.relayed_peers ? ' (in use)' : '')).join(', ')}</${Fact}>`}
     <${Fact} name="Uptime">${duration(uptime())}</${Fact}>
@@ -131,12 +131,12 @@ const NotBound = ({ n }) => {
 };
 
 /** @param {{ n: Rest.Node }} props */
-const NoCluster = ({ n }) => n.cluster?.state === 'none' && n.p2p_state === 'running' && html`
+const NoCluster = ({ n }) => n.cluster.state === 'none' && n.p2p_state === 'running' && html`
   <p><span class="state warn">No cluster</span> Any node on the local network may write the
     shared documents. <code>firn cluster new</code> creates a cluster.</p>`;
 
 /** @param {{ n: Rest.Node }} props */
-const NoPassword = ({ n }) => n.http_protected === false && html`
+const NoPassword = ({ n }) => !n.http_protected && html`
   <p><span class="state warn">No password</span> Anyone who can open this page has full access.
     ${' '}<code>sudo firn passwd</code> sets a password.</p>`;
 

@@ -78,8 +78,8 @@ function summary() {
   const offline = members.filter((row) => row.state === 'offline').length;
   if (clusterState.value === 'none') return 'This node is not in a cluster.';
   if (clusterState.value === 'removed')
-    return `This node was removed from the cluster ${visible(node.value?.cluster?.name)}. It needs a new invitation to rejoin.`;
-  return hasAllRows.value && members.length > 0 && `${`Cluster ${visible(node.value?.cluster?.name)}`.trim()}: ${
+    return `This node was removed from the cluster ${visible(node.value?.cluster.name)}. It needs a new invitation to rejoin.`;
+  return hasAllRows.value && members.length > 0 && `${`Cluster ${visible(node.value?.cluster.name)}`.trim()}: ${
     count(members.length, 'node')}, ${offline ? `${offline} offline` : members.length > 1 ? 'all online' : 'online'}`;
 }
 

@@ -94,7 +94,7 @@ export function Settings() {
           onChange=${() => setEditableOnly(!isEditableOnly)} />Only those that can be changed here</label>
         <span class="spring"></span>
         <${CopyButton} text=${curl('GET', routes.config())} what="Curl command" label="curl" />`}>
-        ${node.value?.cluster?.state === 'none' && html`<p class="hint">Without a cluster, set a value in the node’s
+        ${node.value?.cluster.state === 'none' && html`<p class="hint">Without a cluster, set a value in the node’s
           configuration file, environment or flags, and restart firnd.</p>`}
         ${(problem || !groups) && html`<${Pending} of=${{ problem, reload }} what="the settings" />`}
         ${groups && (groups.length ? html`

@@ -23,7 +23,7 @@ let startedAt = 0; // by the clock of this browser: that of the node may differ
 export async function loadNode() {
   try {
     node.value = await call('GET', routes.node());
-    isConsumer.value = Boolean(node.value.cluster?.consumer);
+    isConsumer.value = Boolean(node.value.cluster.consumer);
     nodeProblem.value = null;
     startedAt = Date.now() - node.value.uptime_s * 1000;
   } catch (error) {

@@ -15,7 +15,7 @@ import { graph, picture } from './topology.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { NodeData } from '../lib/graph.js' */
 
-export const clusterState = computed(() => node.value?.cluster?.state);
+export const clusterState = computed(() => node.value?.cluster.state);
 const isInCluster = () => clusterState.value === 'member' || clusterState.value === 'secret';
 
 // ---- drains -----------------------------------------------------------------

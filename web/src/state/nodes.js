@@ -11,7 +11,7 @@ import { peers } from './peers.js';
 export const machines = signal(null); // null until loaded
 
 /** The cluster has a member list; one with cluster.secret has none. */
-export const hasMemberList = computed(() => node.value?.cluster?.state === 'member');
+export const hasMemberList = computed(() => node.value?.cluster.state === 'member');
 
 /**
  * Includes offline peers that an operator added, because a cluster without a member list

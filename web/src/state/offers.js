@@ -21,7 +21,7 @@ const mostHashes = 100; // in one request
 const timeoutMs = 5000; // a node that has just died still counts as connected
 
 /** The lists of other nodes are open to this user. */
-export const mayListOthers = () => !whyNotForward() && /member|secret/.test(node.value?.cluster?.state ?? 'member');
+export const mayListOthers = () => !whyNotForward() && /member|secret/.test(node.value?.cluster.state ?? 'member');
 
 /** @type {(from: Rest.ClusterNode, q: string, versions?: string) => Promise<{ offers: Offer[], isCut: boolean }>} */
 async function listOn(from, q, versions) {

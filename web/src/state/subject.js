@@ -66,7 +66,7 @@ async function readImage(name, word) {
   // The address may name a channel, which can move between two requests.
   const [placement, rollouts] = await Promise.all([call('GET', routes.placement(name, im.version)), withTargets(
     own ? [own] : rules.filter((it) => it.version === im.version || im.channels.includes(it.channel ?? '')), im.version)]);
-  const { replicas, online = 0, wanted = 1 } = placement;
+  const { replicas, online, wanted } = placement;
   return {
     rollouts, statusOf: imageStatus(im, placement, (id) => rowOf(id)?.name ?? id.slice(0, 10), rollouts),
     summary: `${replicas && online <= wanted ? `${online} of ${count(wanted, 'replica')}` : count(online, 'replica')}. Cached copies are not counted.`,

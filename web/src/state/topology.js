@@ -46,7 +46,7 @@ function show(topology) {
   const missing = (onlyMembers ? [] : peers.value ?? [])
     .filter((peer) => isMissed(peer) && !topology.nodes.some((n) => n.id === peer.id))
     .map(({ id, name }) => ({ id, name: name ?? '', state: /** @type {const} */ ('offline') }));
-  const others = onlyMembers ? 'drop' : members.length && node.peek()?.cluster?.state === 'secret' ? 'mark' : 'keep';
+  const others = onlyMembers ? 'drop' : members.length && node.peek()?.cluster.state === 'secret' ? 'mark' : 'keep';
   updateGraph(graph, withMembers(topology, [...missing, ...members], others), Date.now());
   // A removed member has not failed, so it disappears at once. So does a neighbour that has said goodbye, unless it is pinned.
   for (const it of graph.nodes.values())

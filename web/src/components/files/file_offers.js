@@ -41,8 +41,8 @@ const columns = [
 /** Why the card cannot list all files. */
 const LookupHint = () => html`<p class="muted">
   Enter a complete name in the filter to find a file of another node.${' '}
-  ${node.value?.cluster?.state === 'none' ? 'Without a cluster, any neighbour can offer any content under a name, so prefer a ticket.'
-    : node.value?.cluster?.consumer ? 'A consumer cannot list those files.' : whyNotForward()}</p>`;
+  ${node.value?.cluster.state === 'none' ? 'Without a cluster, any neighbour can offer any content under a name, so prefer a ticket.'
+    : node.value?.cluster.consumer ? 'A consumer cannot list those files.' : whyNotForward()}</p>`;
 
 /** @param {{ text: string, versions: string }} props */
 function OfferList({ text, versions }) {

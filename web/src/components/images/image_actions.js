@@ -219,7 +219,7 @@ export async function deleteVersions(shown) {
   // Only a single version has `readers`.
   const { readers = [] } = isOne ? await call('GET', routes.image(first.name, first.version)) : {};
   const users = new Set([...readers.filter((it) => it.hash === first.hash),
-    ...doomed.flatMap((im) => im.in_use ?? [])].map(nodeName));
+    ...doomed.flatMap((im) => im.in_use)].map(nodeName));
   const overlays = doomed.flatMap(overlaysOf).map((it) => `${visible(it.use)} on ${nodeName(it)}`);
   const channels = doomed.flatMap((im) => im.channels);
   await confirmLoss({

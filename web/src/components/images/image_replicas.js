@@ -13,7 +13,7 @@ import { Card, Table } from '../page.js';
 /** Above this number of nodes, the cells are smaller, and nodes without a replica are omitted. */
 const fewNodes = 24;
 
-/** @param {Pick<Rest.Placement, 'replicas' | 'wanted' | 'where' | 'spread'>} of */
+/** @param {Pick<Rest.Placement, 'replicas' | 'where' | 'spread'> & { wanted?: number }} of */
 function policyText({ replicas, wanted, where, spread }) {
   const labels = pairsOf(where).join(', ');
   return `${replicas === 'all' ? 'a replica on all nodes'
@@ -58,8 +58,8 @@ export function Replicas({ im, of }) {
   const shown = cells.length > fewNodes ? chosen : cells;
   const [complete, fetching] = ['good', 'busy'].map((tone) => cells.filter((it) => it.tone === tone).length);
   // A policy does not count a replica on a node without its labels, and "all" omits draining nodes.
-  const uncounted = Math.max(0, complete - (of.online ?? complete));
-  const consumers = (of.left_out ?? []).filter((it) => it.reason === 'consumer').map(nodeName);
+  const uncounted = Math.max(0, complete - of.online);
+  const consumers = of.left_out.filter((it) => it.reason === 'consumer').map(nodeName);
   const nameLength = Math.min(24, Math.max(8, ...shown.map((it) => it.name.length)));
   return html`
     <${Card} title=${`Replicas of ${refOf(im)}`} className="image-wide" actions=${html`

@@ -11,7 +11,7 @@ export function LoneNode() {
   useEffect(watchDiscovery, []);
   if (!node.value) return null;
   const { isSearching, title, advice } = peerSearch(node.value, sources.value);
-  const hasCluster = /member|secret/.test(node.value.cluster?.state ?? '');
+  const hasCluster = /member|secret/.test(node.value.cluster.state ?? '');
   return html`
     <div class=${`map-lone ${isSearching ? 'searching' : ''}`}>
       <p><strong>${title}</strong></p>

@@ -15,18 +15,18 @@ import { Check, reloadCluster } from './nodes_join.js';
 const mostListed = 8;
 
 /** The losses that the fields `items` and `configurations` omit. @param {Rest.Drain} drain */
-const otherLosses = ({ losses = [], items, configurations = [] }) => losses.filter(({ kind, name, state }) =>
+const otherLosses = ({ losses, items, configurations }) => losses.filter(({ kind, name, state }) =>
   (kind === 'configuration' ? !configurations.includes(name)
     : !['image', 'base'].includes(kind) || state === 'damaged' || !items.some((it) => `${it.name}:${it.version}` === name)));
 
 /** @type {(drain: Rest.Drain) => number} */
-const unlisted = ({ loss_count: all = 0, losses = [] }) => all - losses.length;
+const unlisted = ({ loss_count: all, losses }) => all - losses.length;
 
 /** @type {(drain: Rest.Drain) => string} */
 export function leftToCopy(drain) {
   const { remaining, remaining_bytes: bytes, configurations_at_risk: configs } = drain;
   const others = otherLosses(drain).length + unlisted(drain);
-  if (others && !remaining && !configs) return `${count(others, 'item')} (${size(drain.loss_bytes ?? 0)})`;
+  if (others && !remaining && !configs) return `${count(others, 'item')} (${size(drain.loss_bytes)})`;
   return [`${count(remaining, 'image')} (${size(bytes)})`, configs && count(configs, 'configuration'),
     others && count(others, 'other item')].filter(Boolean).join(' and ');
 }
@@ -42,7 +42,7 @@ const ImageList = ({ items, all, remark }) => html`
     ${all > mostListed && html`<li>and ${all - mostListed} more</li>`}
   </ul>`;
 
-/** The items that a drain cannot copy come first. @param {{ losses: NonNullable<Rest.Drain['losses']>, more: number }} props */
+/** The items that a drain cannot copy come first. @param {{ losses: Rest.Drain['losses'], more: number }} props */
 function LossList({ losses, more }) {
   const hidden = more + Math.max(0, losses.length - mostListed);
   return losses.length + more > 0 && html`
@@ -62,14 +62,14 @@ const Remaining = ({ drain }) => html`
   <${LossList} losses=${otherLosses({ ...drain, configurations: [] })} more=${unlisted(drain)} />`;
 
 /** @type {(drain: Rest.Drain) => boolean} */
-const isChecked = ({ safe, inventory }) => Boolean(safe) && inventory === 'complete';
+const isChecked = ({ safe, inventory }) => safe && inventory === 'complete';
 
 /** @type {Record<string, string>} */
 const uninspected = { offline: 'is offline', unsupported: 'cannot report its content to this node', pending: 'has not responded in time',
   consumer: 'is a consumer' };
 
 /** @type {(drain: Rest.Drain, name: string) => unknown} */
-const inventoryWarning = ({ inventory = 'complete' }, name) => inventory !== 'complete' &&
+const inventoryWarning = ({ inventory }, name) => inventory !== 'complete' &&
   html`<p class="problem">${name} ${uninspected[inventory]}, so its files, tags and documents were not checked.</p>`;
 
 /** @type {(drain: Rest.Drain) => unknown} */
@@ -130,7 +130,7 @@ const readLoss = async ({ id }) => ((await call('GET', routes.nodes())).items.le
   : find(call('GET', routes.memberDrain(id)), 'cluster_not_found', 'cluster_consumer'));
 
 /** @param {{ drain: Rest.Drain, name: string }} props */
-function OverlayWarning({ drain: { overlays = [], overlay_count: all = 0 }, name }) {
+function OverlayWarning({ drain: { overlays, overlay_count: all }, name }) {
   const listed = overlays.slice(0, mostListed);
   return html`
     <p>Without ${name}, its overlays no longer protect these bases:</p>
@@ -154,7 +154,7 @@ function LossReport({ drain, name, stays }) {
   return html`
     <div class="problem">
       <p>Without ${name}, the cluster loses:</p>
-      <${LossList} losses=${drain.losses ?? []} more=${unlisted(drain)} />
+      <${LossList} losses=${drain.losses} more=${unlisted(drain)} />
       <p>To keep them, drain ${name} first, while it is online.</p>
     </div>${warnings}`;
 }

@@ -77,7 +77,7 @@ function Waiting({ invitation: { id, code, expires, reusable, consumer } }) {
 
 /** Creates an invitation and shows it. @param {Rest.InvitationAdd} [options] */
 export async function addNode(options = {}) {
-  if (node.value?.cluster?.state === 'secret') {
+  if (node.value?.cluster.state === 'secret') {
     ask({ title: 'Add a node', body: html`<p>This cluster has no invitations. To add a node, start
       it with the same value of the setting <code>cluster.secret</code>.</p>` });
     return;
@@ -149,7 +149,7 @@ async function join({ code, address }) {
     throw problem;
   }
   await reloadCluster();
-  say(`Joined the cluster ${visible(node.value?.cluster?.name)}`, await openWarning());
+  say(`Joined the cluster ${visible(node.value?.cluster.name)}`, await openWarning());
   if (report.unlisted_images.length) showUnlisted(report);
 }
 
@@ -164,7 +164,7 @@ const joinCluster = () => ask({
 
 /** The two ways into a cluster, for a node that is in none. */
 export function ClusterStart() {
-  const reason = node.value?.cluster?.join?.reason;
+  const reason = node.value?.cluster.join?.reason;
   const why = node.value?.p2p.state === 'running' ? '' : 'Peer-to-peer networking is off on this node.';
   return html`
     ${reason && html`<p class="note" role="status">${withCode(reason)}</p>`}
