@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Firnd, startInVain } from './lib/firnd.mjs';
-import { releasedData, releasedPrograms, unpackReleased, versionsWith } from './lib/released.mjs';
+import { releasedData, unpackReleased, versionsWith } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { SmallDisk } from './lib/small_disk.mjs';
 import { until } from './lib/wait.mjs';
@@ -209,22 +209,11 @@ for (const end of ['stopped', 'killed']) {
     });
 }
 
-const oldest = releasedPrograms('0.1.0');
-
-test('the first start converts data of 0.1.0, which that version then refuses',
-  { skip: oldest.skip }, async (t) => {
-    const dir = unpack(t, '0.1.0', 'stopped');
-    // SQLite's user_version.
-    const layout = () => readFileSync(join(dir, 'firn.db')).readUInt32BE(60);
-    await (await Firnd.start(t, { dir, cluster: '', program: oldest.firnd })).stop();
-    assert.equal(layout(), 4);
-    await (await Firnd.start(t, { dir, cluster: '' })).stop();
-    assert.equal(layout(), 7);
-
-    const { code, text } = await startInVain(dir, oldest.firnd);
-    assert.notEqual(code, 0);
-    assert.match(text, /layout 7/);
-    const node = await Firnd.start(t, { dir, cluster: '' });
-    await blobsAreThere(node, releasedData('0.1.0').blobs);
-    await node.stop();
-  });
+test('the first start converts the data of 0.1.0 to the current layout', async (t) => {
+  const dir = unpack(t, '0.1.0', 'stopped');
+  // SQLite's user_version.
+  const layout = () => readFileSync(join(dir, 'firn.db')).readUInt32BE(60);
+  assert.equal(layout(), 4);
+  await (await Firnd.start(t, { dir, cluster: '' })).stop();
+  assert.equal(layout(), 7);
+});

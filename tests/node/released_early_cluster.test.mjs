@@ -2,22 +2,26 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { readlinkSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code } from './lib/cli.mjs';
-import { clusterOf, startNode } from './lib/cluster.mjs';
+import { clusterOf, startNode, untilVoters } from './lib/cluster.mjs';
 import { noise } from './lib/content.mjs';
 import { lacking } from './lib/installed.mjs';
+import { callKey } from './lib/kv.mjs';
 import { digest } from './lib/origin.mjs';
 import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
-import { tempDir } from './lib/scope.mjs';
-import { checkCluster, get, readText, restrict, untilResponses, WEB_PORT } from './lib/stored_cluster.mjs';
+import { scoped, tempDir } from './lib/scope.mjs';
+import { checkCluster, get, readText, restrict, startMember, untilResponses, WEB_PORT } from './lib/stored_cluster.mjs';
 import { uploadFiles } from './lib/uploads.mjs';
-import { until } from './lib/wait.mjs';
+import { STEP_MS, until } from './lib/wait.mjs';
+
+const BULK_MS = 4 * STEP_MS; // for 64 MiB of keys
 
 const isValid = ({ expires }) => Date.parse(expires) > Date.now();
 
@@ -48,7 +52,7 @@ async function checkLogins(node, { token, path, users, password }) {
   for (const user of users) await node.api('POST', '/session', { json: { user, password } });
 }
 
-test('a cluster of 0.2.0 has all its data, before and after its level rises', { skip: lacking('b3sum') }, async (t) => {
+test('a cluster of 0.2.0 has all its data', { skip: lacking('b3sum') }, async (t) => {
   const top = unpackReleased(tempDir(t), '0.2.0', 'cluster');
   const stored = releasedData('0.2.0');
   await checkCluster(t, top, stored, async (start) => {
@@ -59,6 +63,48 @@ test('a cluster of 0.2.0 has all its data, before and after its level rises', { 
     assert.match(await b.output(['audit']), /prometheus/);
   });
 });
+
+/** A hash of the names, values and revisions of the keys below f/, in the node's own copy. */
+async function hashOfKeys(node) {
+  const hash = createHash('sha256');
+  for (let cursor = ''; cursor !== null;) {
+    const page = await node.api('GET', `/cluster/kv?prefix=f/&consistency=local&limit=1000${cursor}`);
+    for (const { key, value, revision } of page.items) hash.update(JSON.stringify([key, value, revision]));
+    cursor = page.next && `&cursor=${encodeURIComponent(page.next)}`;
+  }
+  return hash.digest('hex');
+}
+
+// All members were killed. a and b have a Raft snapshot, which c needs because it has only the first ten keys.
+// Their logs end with commands that the full store has refused, among them a shared setting.
+test('a full key store of 0.2.0 is complete, and gains the reserve', (t) => scoped(async (scope) => {
+  const top = unpackReleased(tempDir(scope), '0.2.0', 'full-keys');
+  const stored = releasedData('0.2.0');
+  assert.ok(readdirSync(join(top, 'a/raft')).some((name) => name.startsWith('snapshot')));
+  const nodes = await Promise.all([...'abc'].map((name) => startMember(scope, top, name, stored)));
+  const [a, b, c] = nodes;
+  const untilComplete = (node, query) => until('the node has the last key',
+    async () => (await callKey(node, 'GET', stored.full.last_key, { query })).status === 200, BULK_MS);
+  for (const node of nodes) {
+    await untilComplete(node, '?consistency=local');
+    assert.equal(await hashOfKeys(node), stored.full.sha256);
+  }
+  await untilVoters(nodes, 3);
+  assert.deepEqual((await b.api('GET', '/cluster/settings')).items, [], 'a refused command stays refused');
+
+  assert.equal((await callKey(c, 'PUT', 'more', { body: 'x'.repeat(99) })).code, 'kv_full');
+  await c.succeed(['config', 'set', '--all', 'limits.upload=70MiB']);
+  await b.succeed(['images', 'promote', 'debian:12', 'stable']);
+
+  await t.test('a recovery keeps the keys in the reserve too', async () => {
+    for (const node of nodes) await node.kill9();
+    await c.restart();
+    await until('the recovery starts', async () => (await c.call('POST', '/api/v1/cluster/recover')).status === 204);
+    await untilComplete(c);
+    assert.equal(await hashOfKeys(c), stored.full.sha256);
+    assert.equal((await c.api('GET', '/cluster/settings')).items.length, 1);
+  });
+}));
 
 async function checkImages({ a, b, c, out, isRestart }, stored) {
   const { hash } = await get(a, '/images/debian/1.1');
@@ -132,6 +178,15 @@ async function checkAdmission({ t, a, b, c, out, isRestart }, stored, secrets) {
   }
 }
 
+/** 0.3.0 recorded no moves, so only a later one can be rolled back. */
+async function checkChannelWithoutHistory({ a }) {
+  const rollback = ['images', 'rollback', 'debian:stable'];
+  await a.fails(rollback, code.failed, /no recorded previous version/);
+  await a.succeed(['images', 'promote', 'debian:1.2', 'stable']);
+  await a.succeed(rollback);
+  assert.equal((await get(a, '/images/debian/stable')).version, '1.1');
+}
+
 test('a cluster of 0.3.0 has all its data', { skip: lacking('b3sum') }, async (t) => {
   const top = unpackReleased(tempDir(t), '0.3.0', 'cluster');
   const stored = releasedData('0.3.0');
@@ -155,6 +210,7 @@ test('a cluster of 0.3.0 has all its data', { skip: lacking('b3sum') }, async (t
     await checkConfigurations(start, stored, join(top, 'follower'));
     for (const upload of stored.uploads) await checkUpload(start[upload.member], upload, isRestart);
     await checkAdmission(start, stored, secrets);
+    if (isRestart) await checkChannelWithoutHistory(start);
   });
 });
 
@@ -230,6 +286,14 @@ async function checkChanges({ a, b, c, d }, cwd) {
   ]) await untilResponses(node, { [`/images/${path}`]: expected });
 }
 
+/** The channel gets its hash from the stored history, and so refuses other content under the name of its version. */
+async function checkChannelBinding({ a }) {
+  const { hash } = await get(a, '/images/web/1');
+  await a.succeed(['images', 'rm', 'web:1', '--hash', hash]);
+  await a.addImage('web:1');
+  await untilResponses(a, { '/images/web/stable/content': { code: 'channel_unresolved' } });
+}
+
 // b, c and d trust ci.key. They must keep refusing the unsigned debian:3 and revision 3 of nginx,
 // and a replayed move of debian:stable; data.json has their responses.
 test('a cluster of 0.4.0 has all its data', { skip: lacking('b3sum') }, async (t) => {
@@ -243,5 +307,6 @@ test('a cluster of 0.4.0 has all its data', { skip: lacking('b3sum') }, async (t
     await checkFollowers(start, client);
     if (start.isRestart) await checkChanges(start, client);
     await checkConsumers(start, stored, invitation);
+    if (start.isRestart) await checkChannelBinding(start);
   });
 });

@@ -8,15 +8,14 @@ import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { untilLinked } from '../lib/cluster.mjs';
-import { writeFiles } from '../lib/content.mjs';
+import { pattern, writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { unpackReleased } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasReplica, sql, storedEntries } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('0.2.0');
 const MB = 1_000_000;
 
 const startNode = (t, name, { args = [], ...options } = {}) => Firnd.start(t,
@@ -259,24 +258,19 @@ describe('images', { concurrency: 4 }, () => {
     assert.ok(await hasReplica(me, image));
   });
 
-  test('the data of a released version is protected, and its replicas stay', { skip: old.skip || lacking('sqlite3') },
-    async (t) => {
-      const mine = { dir: tempDir(t), args: [`--store.quota=${10 * MB}`] };
-      const [before, other] =
-        await startNeighbours(t, { ...mine, program: old.firnd }, { program: old.firnd });
-      const own = await addImage(before, 'x:1');
-      const guest = await pushImage(before, other, 'y:1', 6 * MB);
-      await untilListed(other, 'x:1');
-      await before.stop();
-
-      const me = await startNode(t, 'me', mine);
-      await link(me, other);
-      await other.succeed(['images', 'rm', 'x:1']);
-      await addImage(other, 'z:1');
-      await other.succeed(['images', 'copies', 'z:1', 'all']);
-      await untilRefused(me, 'z:1');
-      assert.deepEqual(await refs(me), ['x:1', 'y:1', 'z:1']);
-      assert.ok(await hasReplica(me, own) && await hasReplica(me, guest));
-      await me.stop();
-    });
+  // x:1 belongs to me, and y:1 is a replica for the neighbour, which takes more than half of the quota.
+  test('the data of 0.2.0 is protected, and its replicas stay', { skip: lacking('sqlite3') }, async (t) => {
+    const top = unpackReleased(tempDir(t), '0.2.0', 'neighbours');
+    const [me, other] = await startNeighbours(t,
+      { dir: join(top, 'me'), args: [`--store.quota=${10 * MB}`] }, { dir: join(top, 'other') });
+    const stored = async (name, size) =>
+      ({ ref: `${name}:1`, bytes: pattern(size), hash: (await me.api('GET', `/images/${name}/1`)).hash });
+    const [own, guest] = [await stored('x', 100_000), await stored('y', 6 * MB)];
+    await other.succeed(['images', 'rm', 'x:1']);
+    await addImage(other, 'z:1');
+    await other.succeed(['images', 'copies', 'z:1', 'all']);
+    await untilRefused(me, 'z:1');
+    assert.deepEqual(await refs(me), ['x:1', 'y:1', 'z:1']);
+    assert.ok(await hasReplica(me, own) && await hasReplica(me, guest));
+  });
 });

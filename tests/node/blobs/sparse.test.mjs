@@ -6,14 +6,13 @@ import { closeSync, ftruncateSync, openSync, statSync, truncateSync, writeSync }
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { BULK_MS, Iroh035 } from '../lib/iroh.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { unpackReleased } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf } from '../lib/stored.mjs';
 
-const old = releasedPrograms('0.2.0');
-const previous = releasedPrograms('0.3.0');
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 const DATA = 2 * MIB;
@@ -59,28 +58,21 @@ test('a disk is sparse before and after it passes through iroh 0.35', async (t) 
   assert.ok((await second.getBytes(hash)).equals(disk));
 });
 
-test('0.2.0 fetches a sparse disk onto a base, and its written zeros survive an upgrade',
-  { skip: old.skip }, async (t) => {
-    const dir = tempDir(t);
-    const [node, released] = await Promise.all([
-      Firnd.start(t), Firnd.start(t, { program: old.firnd, dir }),
-    ]);
-    const base = (await released.addBytes(Buffer.from(disk).fill(1, 20 * MIB, 21 * MIB))).hash;
-    const { hash } = await node.addBytes(disk);
-    const done = await released.fetch({ ticket: await node.ticket(hash), base }, BULK_MS);
-    assert.ok(done.bytes_copied >= 22 * MIB);
-    await released.stop();
+test('the zeros that 0.2.0 has written survive an upgrade', async (t) => {
+  const dir = join(unpackReleased(tempDir(t), '0.2.0', 'disk'), 'a');
+  const hash = '96164dcbc0fdb47a58a44b2748212c58bd12bf15ac36fb1f6d3eb6c3a6c8f504';
+  const expected = Buffer.alloc(disk.length);
+  for (const offset of [4096, 9 * MIB + 8192]) pattern(MIB).copy(expected, offset);
+  const before = statFile({ dir }, hash, '.data');
+  const node = await Firnd.start(t, { dir });
+  assert.ok((await node.getBytes(hash)).equals(expected));
+  const after = statFile(node, hash, '.data');
+  assert.deepEqual([after.ino, after.mtimeMs], [before.ino, before.mtimeMs]);
+  assert.ok(onDisk(node, hash) >= expected.length);
+});
 
-    const before = statFile(released, hash, '.data');
-    const upgraded = await Firnd.start(t, { dir });
-    assert.ok((await upgraded.getBytes(hash)).equals(disk));
-    const after = statFile(upgraded, hash, '.data');
-    assert.deepEqual([after.ino, after.mtimeMs], [before.ino, before.mtimeMs]);
-    assert.ok(onDisk(upgraded, hash) >= disk.length);
-  });
-
-test('0.3.0 reads the data and the zeros of a disk of 500 GiB', { skip: previous.skip }, async (t) => {
-  const [node, released] = await Promise.all([Firnd.start(t), Firnd.start(t, { program: previous.firnd })]);
+test('a peer reads the data and the zeros of a disk of 500 GiB', async (t) => {
+  const [node, reader] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const file = join(tempDir(t), 'disk');
   const [at, data] = [300 * GIB + 4096, randomBytes(MIB)];
   const fd = openSync(file, 'wx');
@@ -90,9 +82,9 @@ test('0.3.0 reads the data and the zeros of a disk of 500 GiB', { skip: previous
   const { hash } = JSON.parse(await node.output(['add', '--json', file]));
   assert.ok(onDisk(node, hash) <= 20 * MIB);
 
-  await released.connect(node.peer);
+  await reader.connect(node.peer);
   const expected = Buffer.concat([Buffer.alloc(MIB), data, Buffer.alloc(MIB)]);
-  const response = await fetch(released.url(`/api/v1/blobs/${hash}?fetch=peers`),
+  const response = await fetch(reader.url(`/api/v1/blobs/${hash}?fetch=peers`),
     { headers: { range: `bytes=${at - MIB}-${at + 2 * MIB - 1}` } });
   assert.equal(response.status, 206);
   assert.ok(Buffer.from(await response.arrayBuffer()).equals(expected));

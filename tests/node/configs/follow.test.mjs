@@ -8,16 +8,15 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { code, fails, firn, lines, start, succeed } from '../lib/cli.mjs';
-import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { addMember, admit, startCluster, startNode, untilVoters } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { setPassword } from '../lib/login.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { unpackReleased } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
 const scope = fileScope();
-const released = releasedPrograms('0.3.0');
 let publisher;
 let host;
 let socket; // of the host; unlike its port, it outlives a restart
@@ -384,16 +383,15 @@ test('--exec finds no replaced, rejected or staged file beside the path', async 
   assert.deepEqual(contentOf(join(kept, 'content')), { late: 'precious' });
 });
 
-test('the old folders of a released follower are deleted', { skip: released.skip }, async (t) => {
-  const site = new Site(t, 'upgraded');
-  for (const [name, check] of [['leaked.crt', 'true'], ['good.crt', 'true'], ['rejected.crt', 'false']]) {
-    await site.publish({ [name]: name });
-    await firn(['follow', 'upgraded', 'conf.d', '--once', '--check', check, '--exec', `${FIND}; false`],
-      { url: `unix:${socket}`, cwd: site.cwd, client: released.firn });
-  }
-  assert.match(site.file('found'), /leaked/);
-  await site.once(code.failed, '--check', 'false', '--exec', FIND);
-  assert.equal(site.file('found'), './conf.d/good.crt\n');
+// The revisions had leaked.crt, good.crt and rejected.crt. --check has refused the last one, and --exec has always failed.
+test('the old folders of a follower of 0.3.0 are deleted', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.3.0', 'follower');
+  const cwd = join(top, 'client');
+  const node = await startNode(t, { dir: join(top, 'a') });
+  await untilVoters([node], 1);
+  assert.match(read(join(cwd, 'found')), /leaked/);
+  await node.fails(['follow', 'upgraded', 'conf.d', '--once', '--check', 'false', '--exec', FIND], code.failed, /--check/, { cwd });
+  assert.equal(read(join(cwd, 'found')), './conf.d/good.crt\n');
 });
 
 test('a program that --exec has started can print after the follower has ended', async (t) => {

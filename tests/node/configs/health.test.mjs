@@ -7,15 +7,15 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, startCluster, startNode } from '../lib/cluster.mjs';
+import { addMember, startCluster, startNode, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { AFTER_RECORDING, clientAtMedia, clockAt, mountsMissing, releasedPrograms, unpackReleased } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const scope = fileScope();
 const { folderOf } = configHelpers(scope);
-const released = releasedPrograms('0.5.0');
+const released = releasedPrograms('0.9.0');
 const LONG_TRIAL = ['--stages', '1', '--settle', '1h'];
 let hub;
 
@@ -23,9 +23,9 @@ before(async () => { [hub] = await startCluster(scope, 1); });
 
 /** A service that is unhealthy while the file `down` exists, or `down-CONTENT` for its content. */
 class Service {
-  constructor(t, name, node = hub) {
-    Object.assign(this, { t, name, node, cwd: tempDir(t) });
-    mkdirSync(this.path('etc'));
+  constructor(t, name, node = hub, cwd = tempDir(t)) {
+    Object.assign(this, { t, name, node, cwd });
+    mkdirSync(this.path('etc'), { recursive: true });
   }
 
   path(name) { return join(this.cwd, name); }
@@ -240,27 +240,31 @@ describe('health', { concurrency: 8 }, () => {
     await s.untilLoaded('one,two,one');
   });
 
-  test('a trial of 0.5.0 continues, and so does a follower after its return', { skip: released.skip }, async (t) => {
-    const old = { client: released.firn };
-    const s = await new Service(t, 'upgraded').begin([], old);
-    await s.publish('two', ...LONG_TRIAL);
-    await s.untilLoaded('one,two');
-    await s.stop();
-    s.follow();
+  /** A service whose follower of 0.5.0 was stopped after the revisions "one" and "two", and the options of its client. */
+  async function openReleased(t, name) {
+    const top = unpackReleased(tempDir(t), '0.5.0', 'follower');
+    const env = clockAt(AFTER_RECORDING);
+    const node = await startNode(t, { dir: join(top, 'a'), env });
+    await untilVoters([node], 1);
+    return [new Service(t, name, node, join(top, 'client', name)), { env, client: clientAtMedia(top, `client/${name}`) }];
+  }
+
+  test('a trial of 0.5.0 continues', { skip: mountsMissing() }, async (t) => {
+    const [s, options] = await openReleased(t, 'trial');
+    s.follow([], options);
     await s.untilProbed(2);
+    assert.equal(s.loaded, 'one,two');
     s.set('down-two');
     await s.reported({ revision: 1, failed_revision: 2 });
-    await s.stop();
+    await s.untilLoaded('one,two,one');
+  });
 
-    s.set('down-three');
-    await s.publish('three');
-    s.follow([], old);
-    await s.reported({ revision: 1, failed_revision: 3 });
-    await s.stop();
-    s.clear('down-three');
-    s.follow();
-    await s.reported({ state: 'applied', revision: 3 });
-    assert.equal(s.loaded, 'one,two,one,three,one,three');
+  test('a follower of 0.5.0 continues after its return', { skip: mountsMissing() }, async (t) => {
+    const [s, options] = await openReleased(t, 'returned');
+    s.clear('down-two');
+    s.follow([], options);
+    await s.reported({ state: 'applied', revision: 2 });
+    assert.equal(s.loaded, 'one,two,one,two');
   });
 });
 

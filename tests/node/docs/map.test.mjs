@@ -2,6 +2,7 @@
 // SEED and ROUNDS select other and longer runs of the comparison with a model.
 
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
@@ -10,12 +11,11 @@ import { arrives, FirnDoc, IrohDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { AFTER_RECORDING, clockAt, unpackReleased } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { sql, untilDeleted } from '../lib/stored.mjs';
 import { until, untilEqual } from '../lib/wait.mjs';
 
-const released = releasedPrograms('0.6.0');
-const previous = releasedPrograms('0.7.0');
 const SEED = Number(process.env.SEED ?? 1);
 const ROUNDS = Number(process.env.ROUNDS ?? 4);
 const KEYS = ['h', 'h1', 'h10', 'h100', 'h101', 'h11', 'h2', 'h2/', 'h2/a', 'h20', 'i'];
@@ -57,8 +57,6 @@ test(`three writers agree with a map through partitions, restarts and folds (see
   for (const node of nodes.slice(1)) writers.push(await FirnDoc.join(node, ticket, 'map'));
   const iroh = await Iroh035.start(t, { docs: true });
   const stock = await IrohDoc.join(iroh, ticket);
-  const olds = await Promise.all([released, previous].filter(({ skip }) => !skip).map(async ({ firnd }) =>
-    FirnDoc.join(await Firnd.start(t, { program: firnd }), ticket, 'map')));
   const byAuthor = new Map(writers.map((doc) => [doc, {}]));
   const merged = {};
   const timestamps = new Map();
@@ -71,10 +69,8 @@ test(`three writers agree with a map through partitions, restarts and folds (see
 
   async function check(doc, view) {
     await untilEqual(() => values(doc), view);
-    if (!olds.includes(doc)) {
-      const { keys, value_bytes: bytes } = await doc.info();
-      assert.deepEqual([keys, bytes], [Object.keys(view).length, Object.values(view).join('').length]);
-    }
+    const { keys, value_bytes: bytes } = await doc.info();
+    assert.deepEqual([keys, bytes], [Object.keys(view).length, Object.values(view).join('').length]);
     for (const { key, value, timestamp } of await list(doc)) {
       assert.equal(timestamp, timestamps.get(value) ?? timestamp, `${key} has a new timestamp`);
       timestamps.set(value, timestamp);
@@ -118,10 +114,6 @@ test(`three writers agree with a map through partitions, restarts and folds (see
 
   async function checkReaders(writer, prefix) {
     const keys = KEYS.flatMap((key) => [key, prefix + key]);
-    for (const old of olds) {
-      await sync(writer, old.node);
-      await check(old, merged);
-    }
     await untilEqual(async () => {
       await sync(writer, { peer: `${iroh.id}@${iroh.addresses[0]}` });
       // iroh does not request a value whose announcement has overtaken its entry.
@@ -154,7 +146,7 @@ test(`three writers agree with a map through partitions, restarts and folds (see
     assert.ok(remaining < 8, `${remaining} entries remain`);
     for (const doc of linked) await sync(isolated, doc.node);
     await checkReaders(isolated, folded);
-    for (const doc of [...linked, ...olds]) await untilEqual(() => countStored(doc, folded), remaining);
+    for (const doc of linked) await untilEqual(() => countStored(doc, folded), remaining);
 
     const guest = await FirnDoc.join(guestNode, await isolated.share('read'), 'map');
     for (const doc of [...writers, guest]) {
@@ -239,24 +231,26 @@ test('keys that are prefixes of each other, on one node', async (t) => {
   });
 });
 
-test('a document that 0.6.0 has stored becomes a map', { skip: released.skip }, async (t) => {
-  const node = await Firnd.start(t, { program: released.firnd });
-  const doc = await FirnDoc.create(node, 'old');
-  await doc.putAll(['h1', 'h10', 'h1', 'h20', 'x/1'].map((key) => [key, 'old']));
-  await doc.delete('x/');
-  await node.stopAndRestart({ program: process.env.FIRND });
+/** The document "old", on the node in the archive of a release. */
+async function openReleased(t, version) {
+  const dir = join(unpackReleased(tempDir(t), version, 'document'), 'a');
+  return new FirnDoc(await startNode(t, { dir, env: clockAt(AFTER_RECORDING) }), 'old');
+}
+
+// 0.6.0 has written h1, h10, h1, h20 and x/1, and has deleted the prefix x/.
+test('a document that 0.6.0 has stored becomes a map', async (t) => {
+  const doc = await openReleased(t, '0.6.0');
   await postLines(doc, [{ key: 'h1', delete: true }, ...['h2', 'x', 'x/2'].map((key) => ({ key, value: 'new' }))]);
   assert.deepEqual(await values(doc), { h10: 'old', h2: 'new', h20: 'old', x: 'new', 'x/2': 'new' });
 });
 
+// 0.7.0 has written token, token_url, s, s2, s again, and KEYS below runs/. It has deleted token and the prefix runs/.
 test('a document that 0.7.0 has stored is linked, loses its deleted values, and can be folded',
-  { skip: previous.skip || lacking('sqlite3') }, async (t) => {
-  const [node, guestNode] = await Promise.all([Firnd.start(t, { program: previous.firnd }), Firnd.start(t)]);
-  const doc = await FirnDoc.create(node, 'old');
-  const { hash } = await doc.put('token', 's'.repeat(50_000));
-  await doc.putAll([['token_url', 'url'], ['s', 'first'], ['s2', 'x'], ['s', 'second'], ...KEYS.map((key) => [`runs/${key}`, 'x'])]);
-  await postLines(doc, [{ key: 'token', delete: true }, { key: 'runs/', delete: true, prefix: true }]);
-  await node.stopAndRestart({ program: process.env.FIRND });
+  { skip: lacking('sqlite3') }, async (t) => {
+  const [doc, guestNode] = await Promise.all([openReleased(t, '0.7.0'), Firnd.start(t, { env: clockAt(AFTER_RECORDING) })]);
+  const { node } = doc;
+  const author = (await node.api('GET', '/authors')).items.find((item) => item.default).id;
+  const hash = '9bb4681828c1c69523f0177e795a29fc3624c394075a57e284db95da4d29856d'; // the value of token
   await untilDeleted(node, [hash]);
   await prune(node, { dry_run: true });
   await prune(node, { fold: false });
@@ -264,7 +258,7 @@ test('a document that 0.7.0 has stored is linked, loses its deleted values, and 
   await prune(node);
   assert.equal(await countStored(doc, 'runs/'), 1);
   const guest = await FirnDoc.join(guestNode, await doc.share('read'), 'old');
-  await untilEqual(() => values(guest, `&author=${doc.author}`), { s: 'second', s2: 'x', token_url: 'url' });
+  await untilEqual(() => values(guest, `&author=${author}`), { s: 'second', s2: 'x', token_url: 'url' });
   await until('the guest lacks no value', async () => (await guest.info()).missing === 0);
 });
 

@@ -1,12 +1,15 @@
-// The released versions: their files in tests/released, and their programs, which
+// The data of the released versions in tests/released, and the programs of the latest one, which
 // tests/released/build has put into $RELEASED.
 
-import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const FOLDER = fileURLToPath(new URL('../../released/', import.meta.url));
+
+/** The number of the latest release. */
+export const LATEST = execFileSync(join(FOLDER, 'latest'), { encoding: 'utf8' }).trim();
 
 export const releasedFile = (version, name) => join(FOLDER, version, name);
 
@@ -18,6 +21,26 @@ export function unpackReleased(dir, version, name) {
   execFileSync('tar', ['xzpf', releasedFile(version, `${name}.tar.gz`), '--no-same-owner',
     '--warning=no-timestamp', '-C', dir]);
   return dir;
+}
+
+/** The environment of a program whose clock shows `unixTime` now. Much of the stored data has a lifetime. */
+export const clockAt = (unixTime) =>
+  ({ LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: String(Math.round(unixTime - Date.now() / 1000)) });
+
+/** A Unix time a few minutes after the archives for single tests were written. */
+export const AFTER_RECORDING = Date.parse('2024-01-15T12:10:00Z') / 1000;
+
+export const UNSHARE_MOUNTS = process.getuid() === 0 ? '-m' : '-rm';
+
+/** The reason to skip a test that mounts an archive at /media, where it was written. */
+export const mountsMissing = () => spawnSync('unshare', [UNSHARE_MOUNTS, 'true']).status !== 0 && 'needs a mount namespace';
+
+/** A client that finds `top` at /media, and runs in its folder `cwd`. A follower is known by its absolute path. */
+export function clientAtMedia(top, cwd = 'client') {
+  const path = join(top, 'firn');
+  const script = `mount --bind ${top} /media && cd /media/${cwd} && exec /proc/self/fd/3 "$@"`;
+  writeFileSync(path, `#!/bin/sh\nexec unshare ${UNSHARE_MOUNTS} sh -c '${script}' sh "$@" 3<"$FIRN"\n`, { mode: 0o755 });
+  return path;
 }
 
 /** Options of a request with the owner's token from the node's data directory. */

@@ -18,6 +18,7 @@ const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']; // in the order of `ids`
 export const WEB_PORT = 9100; // the service, and the origin of the imported image
 
 export const readText = (...path) => readFileSync(join(...path), 'utf8');
+export const b3sum = (input) => execFileSync('b3sum', ['--no-names'], { input, encoding: 'utf8' }).trim();
 export const get = (node, path) => node.api('GET', path, asOwner(node));
 
 export async function startMember(scope, top, name, stored) {
@@ -65,8 +66,7 @@ export async function checkAlone(node, name, stored) {
   for (const hash of stored.blobs[name]) {
     // checkFiles() reads the large images.
     if ((await get(node, `/blobs/${hash}/status`)).size > 4 << 20) continue;
-    const input = await get(node, `/blobs/${hash}`);
-    assert.equal(execFileSync('b3sum', ['--no-names'], { input, encoding: 'utf8' }).trim(), hash);
+    assert.equal(b3sum(await get(node, `/blobs/${hash}`)), hash);
   }
 }
 
@@ -111,10 +111,6 @@ export async function checkCluster(parent, top, stored, checkMore) {
       for (const name of names) await checkResponses(members[name], stored.together?.[name]);
       const out = tempDir(t);
       await checkFiles(members, stored, out);
-      await until('the cluster uses the highest feature level', async () => {
-        const level = (await get(c, '/cluster')).feature_level;
-        return level.current === level.supported || stored.dead_ids; // a dead member holds it back
-      });
       for (const name of names) await untilResponses(members[name], stored.eventually?.[name]);
       await checkMore({ t, ...members, out, isRestart });
     });

@@ -4,21 +4,22 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, lchownSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync,
+import { existsSync, lchownSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync,
   truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { Client, code, fails, lines, succeed } from '../lib/cli.mjs';
-import { formCluster, startNode, untilVoters } from '../lib/cluster.mjs';
-import { writeFiles } from '../lib/content.mjs';
+import { clusterOf, startNode, untilVoters } from '../lib/cluster.mjs';
+import { pattern, writeFiles } from '../lib/content.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms, unpackReleased } from '../lib/released.mjs';
+import { releasedData, releasedPrograms, unpackReleased } from '../lib/released.mjs';
 import { copyDir, filesOf, formerDirsOf, makeBackedUpNode, restoredFilesOf, snapshotOf } from '../lib/restore.mjs';
 import { fileScope, guard, scoped, tempDir } from '../lib/scope.mjs';
 import { freePort } from '../lib/server.mjs';
 import { fileOf, flipBit, sql } from '../lib/stored.mjs';
+import { checkAlone, startMember } from '../lib/stored_cluster.mjs';
 
 const AS_ROOT = { skip: process.getuid() !== 0 && 'needs root' };
 const SMALL = Buffer.from('the content of a small file');
@@ -321,37 +322,30 @@ test('root gives every file the owner of the data directory, and follows no plan
   assert.equal(others.toString(), '');
 });
 
-test('the backups of 0.5.0 and 0.6.0 are restored', async (t) => {
-  for (const version of ['0.5.0', '0.6.0']) {
-    const top = unpackReleased(tempDir(t), version, 'cluster');
-    const backup = join(top, 'backup', readdirSync(join(top, 'backup'))[0]);
-    await succeed(['restore', backup, '--data-dir', join(top, 'restored')]);
-    assert.deepEqual(restoredFilesOf(join(top, 'restored')), restoredFilesOf(backup));
-  }
-});
+for (const [version, name] of [['0.5.0', 'e'], ['0.6.0', 'b']]) {
+  test(`a backup of ${version} is restored`, { skip: lacking('b3sum') }, async (t) => {
+    const backup = join(unpackReleased(tempDir(t), version, 'cluster'), 'backup', name);
+    const [top, stored] = [tempDir(t), releasedData(version)];
+    await succeed(['restore', backup, '--data-dir', join(top, name)]);
+    assert.deepEqual(restoredFilesOf(join(top, name)), restoredFilesOf(backup));
+    await checkAlone(await startMember(t, top, name, stored), name, stored);
+  });
+}
 
-const released = releasedPrograms('0.8.0');
+/** Restores the backup of a cluster's only member, and recovers its keys with the daemon `program`. */
+async function recoverReleased(t, version, program) {
+  const top = unpackReleased(tempDir(t), version, 'backup');
+  await succeed(['restore', join(top, 'backup'), '--data-dir', join(top, 'data')]);
+  const node = await startNode(t, { dir: join(top, 'data'), program });
+  assert.deepEqual((await clusterOf(node)).members.map(({ id }) => id), [node.id]);
+  await node.succeed(['cluster', 'recover', '--yes']);
+  assert.equal(await node.output(['kv', 'get', 'motd']), 'saved');
+  assert.deepEqual(await node.api('GET', '/images/web/1/disk'), pattern(100_000));
+}
 
-test('a backup of 0.8.0 is restored for this version, and for that one', { skip: released.skip }, async (t) => {
-  const top = tempDir(t);
-  const backup = join(top, 'backup');
-  const old = await startNode(t, { program: released.firnd, cli: { client: released.firn } });
-  await formCluster([old]);
-  await untilVoters([old], 1);
-  const { hash, bytes } = await old.addImage('web:1');
-  await old.quiet('kv', 'set', 'motd', 'saved');
-  await old.succeed(['backup', backup]);
-  await old.stop();
+for (const version of ['0.8.0', '0.9.0']) test(`a backup of ${version} is restored`, (t) => recoverReleased(t, version));
 
-  for (const program of [process.env.FIRND, released.firnd]) {
-    const dir = join(top, 'data');
-    mkdirSync(dir, { recursive: true });
-    await succeed(['restore', backup, '--data-dir', dir]);
-    const node = await startNode(t, { dir, program });
-    assert.equal(node.id, old.id);
-    await node.succeed(['cluster', 'recover', '--yes']);
-    assert.equal(await node.output(['kv', 'get', 'motd']), 'saved');
-    assert.deepEqual(await node.getBytes(hash), bytes);
-    await node.stop();
-  }
-});
+const released = releasedPrograms('0.9.0');
+
+test('a backup of 0.9.0 is also restored for that version', { skip: released.skip },
+  (t) => recoverReleased(t, '0.9.0', released.firnd));
