@@ -1,23 +1,23 @@
 // The data of clusters of 0.5.0 and later open completely, and their rollouts continue.
 
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 
-import { code, lines } from './lib/cli.mjs';
+import { code, lines, succeed } from './lib/cli.mjs';
 import { startNode } from './lib/cluster.mjs';
 import { lacking } from './lib/installed.mjs';
-import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
+import { asOwner, clientAtMedia, clockAt, mountsMissing, releasedData, unpackReleased, UNSHARE_MOUNTS } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { listen } from './lib/server.mjs';
-import { checkAlone, checkCluster, checkResponses, get, readText, startMember, untilResponses } from './lib/stored_cluster.mjs';
-import { until } from './lib/wait.mjs';
+import { b3sum, checkAlone, checkCluster, checkResponses, get, readText, startMember, untilResponses } from './lib/stored_cluster.mjs';
+import { until, untilEqual } from './lib/wait.mjs';
 
 /** The owner of reports was restored, that of drafts has removed a version, and that of home could not read a folder. */
 async function checkMirrors({ c }, cwd) {
@@ -50,18 +50,7 @@ async function continueImageRollouts({ a, d, e }, cwd) {
   assert.equal((await get(a, '/images/next/stable/rollout')).preloading, false);
 }
 
-const UNSHARE_MOUNTS = process.getuid() === 0 ? '-m' : '-rm';
-const WITH_MOUNTS = {
-  skip: lacking('b3sum') || (spawnSync('unshare', [UNSHARE_MOUNTS, 'true']).status !== 0 && 'needs a mount namespace'),
-};
-
-/** A follower is known by its absolute path, so this client finds `top` at /media, where the data was written. */
-function clientAtMedia(top) {
-  const path = join(top, 'firn');
-  const script = `mount --bind ${top} /media && cd /media/client && exec /proc/self/fd/3 "$@"`;
-  writeFileSync(path, `#!/bin/sh\nexec unshare ${UNSHARE_MOUNTS} sh -c '${script}' sh "$@" 3<"$FIRN"\n`, { mode: 0o755 });
-  return path;
-}
+const WITH_MOUNTS = { skip: lacking('b3sum') || mountsMissing() };
 
 /** The followers of d and e. A service is down with revision N while the file NAME-NODE.N.bad exists. */
 function storedFollowers(scope, { d, e }, top) {
@@ -192,7 +181,7 @@ const publishFile = async (node, cwd, file) => JSON.parse(await node.output(['pu
 /** Overlays have stored their paths and their host's name, and much of the data has a lifetime. */
 const nodeOptionsAt = (top, unixTime) => ({
   shell: `exec unshare ${UNSHARE_MOUNTS}u sh -c 'mount --bind ${top} /media && hostname released && exec "$0" "$@"' "$0" "$@"`,
-  env: { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: String(Math.round(unixTime - Date.now() / 1000)) },
+  env: clockAt(unixTime),
 });
 
 /** a and c each have the first half of a delta upload, whose hash they verify at its end. */
@@ -371,4 +360,178 @@ test('a cluster of 0.8.0 has all its data, and continues its downloads and docum
     await untilResponses(b, { '/overlays?doubtful=true': { items: [{ version: 'deleted' }, { version: 'listed' }] } });
   });
   await t.test('two months later', () => scoped((scope) => checkDoubtsAndFoldLater(scope, top, after(60 * 86_400))));
+});
+
+/** The entries below `dir`, with their modes and content. Names are read as Latin-1, because some are not UTF-8. */
+function treeOf(dir, prefix = '') {
+  const pathOf = (name) => Buffer.from(join(dir, name), 'latin1');
+  return Object.assign({}, ...readdirSync(pathOf(prefix), 'latin1').map((entry) => {
+    const name = prefix + entry;
+    const stat = lstatSync(pathOf(name));
+    if (stat.isSymbolicLink()) return { [name]: `-> ${readlinkSync(pathOf(name))}` };
+    const mode = (stat.mode & 0o777).toString(8);
+    return stat.isDirectory() ? { [name]: `${mode} folder`, ...treeOf(dir, `${name}/`) }
+      : { [name]: `${mode} ${b3sum(readFileSync(pathOf(name)))}` };
+  }));
+}
+
+/** A fresh copy of the archive of 0.9.0, whose nodes start `seconds` after it was written. x is a new node. */
+class Archive090 {
+  data = releasedData('0.9.0');
+  seconds = 60;
+
+  constructor(scope) {
+    this.top = unpackReleased(tempDir(scope), '0.9.0', 'cluster');
+    this.cwd = join(this.top, 'client');
+  }
+
+  start(scope, names) {
+    const env = { ...clockAt(this.data.written + this.seconds), TZ: 'UTC' };
+    return Promise.all([...names].map(async (name) => {
+      const dir = join(this.top, name);
+      const node = await startNode(scope, {
+        name, dir, env, listen: `127.0.0.1:${9001 + 'pqstabcx'.indexOf(name)}`, discovery: ['exchange'],
+        args: [`--config=${this.cwd}/${name}.yaml`], cluster: 'st'.includes(name) ? 'released-data-secret' : '',
+        cli: { env: { ...env, FIRN_DATA_DIR: dir } },
+      });
+      return Object.assign(node, { stored: this.data[name] });
+    }));
+  }
+
+  /** `firn get` writes the file or the folder that has this hash. */
+  async checkDownload(node, what, hash) {
+    const out = join(mkdtempSync(join(this.top, 'out-')), 'content');
+    await node.succeed(['get', '-o', out, '--', what]);
+    const folder = this.data.folders[hash];
+    assert.deepEqual(folder ? treeOf(out) : b3sum(readFileSync(out)), folder ?? hash, what);
+  }
+
+  /** The prune comes first, because a read might add a hold. Replaced versions of names and tags are kept too. */
+  async checkHolds(node) {
+    await node.succeed(['prune']);
+    for (const hash of node.stored.kept) assert.equal(b3sum(await get(node, `/blobs/${hash}`)), hash);
+    for (const hash of node.stored.cached) assert.ok(!await hasBlob(node, hash), hash);
+  }
+
+  async checkAlone(node) {
+    const { id, names, disks, documents, responses, latin1_names: latin1Names = {} } = node.stored;
+    assert.equal(node.id, id);
+    await this.checkHolds(node);
+    assert.equal(node.log.includes('unclean shutdown'), id === this.data.b.id, 'only b was killed');
+    await checkResponses(node, responses);
+    for (const [name, hash] of Object.entries(names)) await this.checkDownload(node, name, hash);
+    for (const [ref, hash] of Object.entries(disks))
+      assert.equal(b3sum(await get(node, `/images/${ref.replace(':', '/')}/content`)), hash, ref);
+    for (const [name, expected] of Object.entries(documents)) {
+      const values = {};
+      for (const { key } of (await get(node, `/docs/${name}/entries`)).items)
+        values[key] = b3sum(await get(node, `/docs/${name}/entries/${encodeURIComponent(key)}`));
+      assert.deepEqual(values, expected, name);
+    }
+    // Only a ticket delivers a name that is not UTF-8.
+    for (const [name, hash] of Object.entries(latin1Names)) {
+      const cwd = mkdtempSync(join(this.top, 'out-'));
+      await node.succeed(['get', (await get(node, `/blobs/${hash}/ticket?named=true`)).ticket], { cwd });
+      assert.deepEqual(treeOf(cwd), { [name]: `644 ${hash}` });
+    }
+  }
+
+  /** Checks each node alone, then all of them with `checkTogether(nodes, x)`, and their holds a year later. */
+  async checkGroup(names, checkTogether) {
+    for (const name of names) await scoped(async (scope) => this.checkAlone(...await this.start(scope, name)));
+    await scoped(async (scope) => {
+      const [x, ...nodes] = await this.start(scope, `x${names}`);
+      for (const [ticket, hash] of nodes.flatMap(({ stored }) => Object.entries(stored.tickets)))
+        await this.checkDownload(x, ticket, hash);
+      await checkTogether(nodes, x);
+    });
+    this.seconds = 360 * 86_400;
+    await scoped(async (scope) => {
+      for (const node of await this.start(scope, names)) await this.checkHolds(node);
+    });
+  }
+}
+
+const isRefused = async (node, ...args) => (await node.cli(['get', '--timeout', '10', '-o', '-', ...args])).code !== code.ok;
+
+async function checkSync(writer, document, reader, nameThere = document) {
+  await writer.succeed(['docs', 'set', document, writer.id, 'new']);
+  await untilEqual(async () => (await reader.cli(['docs', 'get', nameThere, writer.id])).out.trim(), 'new');
+}
+
+/** Each of `nodes` finds the version of a name that `owner` has. */
+async function checkNewest(nodes, name, owner) {
+  for (const node of nodes)
+    await untilEqual(async () => b3sum((await node.cli(['get', name, '-o', '-'])).bytes), owner.stored.names[name]);
+}
+
+describe('the data of 0.9.0', { skip: lacking('b3sum') }, () => {
+  before(() => process.umask(0o022));
+
+  // p is open to all. q admits only p, and has a document of p under another name.
+  test('two neighbours without a cluster', async (t) => {
+    const archive = new Archive090(t);
+    await archive.checkGroup('pq', async ([p, q], x) => {
+      await q.connect(p.peer);
+      await untilResponses(p, { '/limits': { now: { upload_bytes_per_s: 10_000_000 } } }); // of the schedule
+      for (const node of [p, q]) await checkNewest([node], 'report.pdf', node);
+      await checkSync(p, 'notes', q, 'joined');
+      await checkSync(q, 'joined', p, 'notes');
+      await x.succeed(['docs', 'join', readText(archive.cwd, 'notes.ticket'), 'notes']);
+      await checkSync(p, 'notes', x);
+      const unshared = [q.stored.names['report.pdf'], '--peer', q.peer];
+      assert.deepEqual([await isRefused(x, ...unshared), await isRefused(p, ...unshared)], [true, false]);
+      assert.ok(await isRefused(x, archive.data.revoked_ticket));
+      await p.succeed(['images', 'rollback', 'os:stable']);
+      await checkResponses(p, { '/images/os/stable': { version: '1' } });
+    });
+  });
+
+  test('the backup of a node without a cluster', (t) => scoped(async (scope) => {
+    const archive = new Archive090(t);
+    rmSync(join(archive.top, 'p'), { recursive: true });
+    await succeed(['restore', join(archive.top, 'backup'), '--data-dir', join(archive.top, 'p')]);
+    await archive.checkAlone(...await archive.start(scope, 'p'));
+  }));
+
+  test('two nodes with a secret', (parent) => new Archive090(parent).checkGroup('st', async ([s, t], x) => {
+    await checkNewest([t], 's.txt', s);
+    await checkNewest([s, t], 'motd.txt', t);
+    await checkSync(s, 'metadata', t);
+    await checkSync(t, 'team', s);
+    await t.succeed(['images', 'add', 'base:3', '-', '--copies', '2'], { input: 'a disk' });
+    await t.succeed(['images', 'promote', 'base:3', 'stable', '--from', '1']);
+    await untilResponses(s, { '/images/base/stable': { version: '3', state: 'complete' } });
+    assert.ok(await isRefused(x, s.stored.names['s.txt'], '--peer', s.peer));
+  }));
+
+  // b was killed. The consumer c was off when the preload of web:3 began.
+  test('a cluster', async (t) => {
+    const archive = new Archive090(t);
+    const { cwd } = archive;
+    await archive.checkGroup('abc', async ([a, b, c], x) => {
+      await untilWritable(b);
+      for (const [name, owner] of [['app.tar', b], ['list.txt', a], ['release', b], ['last.txt', b]])
+        await checkNewest([a, b, c], name, owner);
+      await c.fails(['get', 'deleted.txt', '-o', '-'], code.notFound, /deleted\.txt/);
+      await checkSync(b, 'metadata', c);
+      await checkSync(a, 'plans', b);
+      const ofA = (key) => ['docs', 'get', 'plans', key, '--author', readText(cwd, 'a.author')];
+      assert.equal(await b.output(ofA('deleted by b')), 'value of deleted by b');
+      await b.fails(ofA('withdrawn'), code.notFound, /withdrawn/);
+
+      for (const [node, token, isValid] of [[b, 'ci', true], [b, 'revoked', false], [a, 'laptop', true], [b, 'laptop', false]])
+        assert.equal(await accepts(node, cwd, token), isValid, token);
+      for (const [node, user] of [[b, 'anna'], [a, 'bert']])
+        await node.api('POST', '/session', { json: { user, password: 'released data only' } });
+
+      // a has its own upload limit, and b has its own download limit.
+      await a.succeed(['config', 'set', '--all', 'limits.upload=8MB/s', 'limits.download=11MB/s']);
+      for (const [node, upload, download] of [[a, 3e6, 11e6], [b, 8e6, 0], [c, 8e6, 11e6]])
+        await untilResponses(node, { '/limits': { upload_bytes_per_s: upload, download_bytes_per_s: download } });
+      await untilResponses(c, { '/images/web/3': { state: 'complete' }, '/images/web/stable': { version: '2' } });
+      await x.succeed(['cluster', 'join', readText(cwd, 'invitation')]);
+      assert.equal(await x.output(['kv', 'get', 'app/version']), '42');
+    });
+  });
 });
