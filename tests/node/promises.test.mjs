@@ -1,6 +1,5 @@
-// Interfaces of released versions still work for programs: REST, commands with their
-// output and exit codes, settings, metrics and firn.h. tests/released/VERSION lists them.
-// RECORD=VERSION writes its offer.json, with the programs of that version in $FIRND and $FIRN.
+// The interface of the latest release still works for programs: REST, commands with their output and exit codes,
+// settings, metrics and firn.h. RECORD=1 writes its offer.json and metrics.txt, with its programs in $FIRND and $FIRN.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -14,11 +13,18 @@ import { commandProblems, interfaceProblems, outputProblems, settingProblems }
   from './lib/compat.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { commands, outputs, refusedSettings, settings } from './lib/offer.mjs';
-import { releasedFile, versionsWith } from './lib/released.mjs';
+import { LATEST, releasedFile } from './lib/released.mjs';
 import { Scope, tempDir } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
 
-const file = (version) => releasedFile(version, 'offer.json');
+/** What this version removes on purpose. The changelog or the upgrade guide must name each of them. */
+const REMOVED = {
+  settings: ['cluster.max_feature_level'],
+  // Problem codes and other values of responses, which can no longer occur.
+  values: ['cluster_level', 'doc_removes_keys', 'old_version', 'older_nodes', 'too_old', 'too_old_for_stages', 'unordered'],
+};
+
+const readReleased = (name) => readFileSync(releasedFile(LATEST, name), 'utf8');
 
 async function offerOfToday() {
   const scope = new Scope();
@@ -41,35 +47,45 @@ before(async () => {
   if (!process.env.RECORD) return;
   const parts = Object.entries(today).map(([name, part]) =>
     `${JSON.stringify(name)}:${JSON.stringify(part)}`);
-  writeFileSync(file(process.env.RECORD), `{${parts.join(',\n')}}\n`);
+  writeFileSync(releasedFile(LATEST, 'offer.json'), `{${parts.join(',\n')}}\n`);
 });
 
 const none = (problems) => assert.equal(problems.join('\n'), '');
 
-for (const version of versionsWith('offer.json')) {
-  const was = () => JSON.parse(readFileSync(file(version), 'utf8'));
+const was = () => JSON.parse(readReleased('offer.json'));
 
-  test(`requests and answers of ${version}`, () =>
-    none(interfaceProblems(was().openapi, today.openapi)));
-  test(`commands and options of ${version}`, () =>
-    none(commandProblems(was().commands, today.commands)));
-  test(`output and exit codes of ${version}`, () =>
-    none(outputProblems(was().outputs, today.outputs)));
-  test(`settings of ${version}`, async () => {
-    none(settingProblems(was().settings, today.settings));
-    none(await refusedSettings(was().settings));
-  });
-}
+test('the changelog or the upgrade guide names each removal', () => {
+  const text = ['CHANGELOG.md', 'docs/upgrade.md'].map((page) => readFileSync(new URL(`../../${page}`, import.meta.url))).join();
+  none(Object.values(REMOVED).flat().filter((name) => !text.includes(`\`${name}\``)));
+});
 
-test('metrics of the released versions', async (t) => {
+test('requests and responses', () => {
+  const problems = interfaceProblems(was().openapi, today.openapi);
+  const lostValue = (problem) => /: answer .* lost the value (\S+)$/.exec(problem)?.[1];
+  none(problems.filter((problem) => !REMOVED.values.includes(lostValue(problem))));
+  assert.deepEqual(new Set(problems.map(lostValue)), new Set(REMOVED.values));
+});
+
+test('commands and options', () => none(commandProblems(was().commands, today.commands)));
+
+test('output and exit codes', () => none(outputProblems(was().outputs, today.outputs)));
+
+test('settings', async () => {
+  const { settings: before } = was();
+  assert.deepEqual(settingProblems(before, today.settings), REMOVED.settings.map((name) => `the setting ${name} is gone`));
+  for (const name of REMOVED.settings) delete before[name];
+  none(await refusedSettings(before));
+});
+
+test('metrics', async (t) => {
   const [node, other] = await startNodes(t, ['atlas', 'birch'], { args: ['--store.quota=1GiB'] });
   await formCluster([node, other]);
   await until('the nodes are connected', () => node.isConnectedTo(other.id));
   await until('the keys can be written', async () => await node.metric('firn_keys_ready') === 1);
   const text = String((await node.call('GET', '/metrics')).body);
-  none(versionsWith('metrics.txt').flatMap((version) =>
-    readFileSync(releasedFile(version, 'metrics.txt'), 'utf8').trim().split('\n')
-      .filter((name) => !text.includes(`# TYPE ${name} `)).map((name) => `${version}: ${name}`)));
+  const names = [...text.matchAll(/^# TYPE (\S+) /gm)].map(([, name]) => name).sort();
+  if (process.env.RECORD) writeFileSync(releasedFile(LATEST, 'metrics.txt'), `${names.join('\n')}\n`);
+  none(readReleased('metrics.txt').trim().split('\n').filter((name) => !names.includes(name)));
 });
 
 const HEADER = fileURLToPath(new URL('../../lib/firn.h', import.meta.url));
@@ -101,14 +117,12 @@ function evaluate(expressions, header, dir) {
   return execFileSync(join(dir, 'print'), { encoding: 'utf8' });
 }
 
-for (const version of versionsWith('firn.h')) {
-  test(`firn.h of ${version}`, (t) => {
-    const released = releasedFile(version, 'firn.h');
-    const current = prototypes(HEADER);
-    none(prototypes(released).filter((text) => !current.includes(text)));
-    const expressions = layoutExpressions(released);
-    assert.ok(expressions.includes('offsetof(struct firn_error, text)'));
-    const dir = tempDir(t);
-    assert.equal(evaluate(expressions, HEADER, dir), evaluate(expressions, released, dir));
-  });
-}
+test('firn.h', (t) => {
+  const released = releasedFile(LATEST, 'firn.h');
+  const current = prototypes(HEADER);
+  none(prototypes(released).filter((text) => !current.includes(text)));
+  const expressions = layoutExpressions(released);
+  assert.ok(expressions.includes('offsetof(struct firn_error, text)'));
+  const dir = tempDir(t);
+  assert.equal(evaluate(expressions, HEADER, dir), evaluate(expressions, released, dir));
+});

@@ -83,21 +83,23 @@ struct firn_node;
 
 /* Start a node with its data in `data_dir`, which is created if it is missing. A node that
  * used the directory before, also firnd, is continued: with its id, blobs and documents,
- * and the fetches that were not finished.
+ * and the fetches that were not finished. The directory of a member or consumer keeps its
+ * member list, access rule, shares and bans; see docs/reference/library.md.
  *
  * `settings` are texts "NAME=VALUE", ended by NULL; NULL: none. Names and values are those
- * of docs/settings.md, without the groups data_dir, http, events, metrics and log. These
- * defaults differ from firnd's:
+ * of docs/reference/settings.md, except for those that docs/reference/library.md lists as only
+ * for firnd. These defaults differ from firnd's:
  *
  *     p2p.listen=0.0.0.0:0,[::]:0        a free port, mostly the same for a directory
  *     discovery.mdns.enabled=false       the node connects only to nodes that a ticket, a
  *     discovery.lan.enabled=false        document or a list of peers names
  *     discovery.exchange.enabled=false
- *     peers.reconnect=false
+ *     peers.reconnect=false              true if cluster.secret is set
  *     transfers.max_attempts=2           firn_get() fails after some seconds without a peer
  *     store.max_open=64
- *     node.name                          the name of the program
- *     cluster.secret                     none: the node belongs to no cluster
+ *     node.name                          the name in the member list, or that of the program
+ *     cluster.max_feature_level          the level in the member list
+ *     cluster.secret                     none: without a member list, the node has no cluster
  *
  * On failure `*node` is NULL:
  *
@@ -173,7 +175,7 @@ FIRN_API enum firn_status firn_ticket_hash(const char *ticket,
                                            struct firn_error *error);
 
 /* A text with which others get the blob from this node, as long as it runs at its present
- * addresses. */
+ * addresses. On a node with a member list, this opens a share for seven days. */
 FIRN_API enum firn_status firn_ticket(struct firn_node *node, const char *hash,
                                       char **ticket, struct firn_error *error);
 
@@ -277,14 +279,14 @@ FIRN_API enum firn_status firn_doc_join(struct firn_node *node,
 FIRN_API enum firn_status firn_doc_sync(struct firn_node *node, const char *doc,
                                         struct firn_error *error);
 
-/* A ticket to join the document. With `may_write` whoever has it can also write. */
+/* A ticket to join the document. With `may_write` whoever has it can also write. On a
+ * node with a member list, this opens a share for seven days. */
 FIRN_API enum firn_status firn_doc_share(struct firn_node *node,
                                          const char *doc, int may_write,
                                          char **ticket,
                                          struct firn_error *error);
 
 /* Set the value of a key. It is on disk when the function returns.
- *   FIRN_CONFLICT  longer keys begin with this one, and would be deleted by it
  *   FIRN_ACCESS    this node may only read the document */
 FIRN_API enum firn_status firn_doc_put(struct firn_node *node, const char *doc,
                                        const char *key, const void *value,
@@ -296,7 +298,7 @@ FIRN_API enum firn_status firn_doc_get(struct firn_node *node, const char *doc,
                                        const char *key, void **value,
                                        size_t *len, struct firn_error *error);
 
-/* Delete a key, on all nodes. */
+/* Delete a key, on all nodes. Longer keys that begin with it remain. */
 FIRN_API enum firn_status firn_doc_delete(struct firn_node *node,
                                           const char *doc, const char *key,
                                           struct firn_error *error);
