@@ -86,7 +86,7 @@ if(QEMU_PROGRAM AND APT_PROGRAM)
     FIXTURES_SETUP guest SKIP_RETURN_CODE 77 LABELS "daemon;rest" TIMEOUT 300 COST 100)
 endif()
 
-# scripts/check-release builds the earlier releases. Without them, their tests are skipped.
+# The programs of the latest release, for the tests that call releasedPrograms().
 file(GLOB releases RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/released CONFIGURE_DEPENDS
   ${CMAKE_CURRENT_SOURCE_DIR}/released/*.*.*)
 list(SORT releases COMPARE NATURAL)
@@ -176,14 +176,8 @@ foreach(name ${names})
   endif()
 
   set(fixtures node_packages)
-  string(REGEX MATCHALL "releasedPrograms[(]'[0-9.]+" versions "${text}")
-  list(TRANSFORM versions REPLACE ".*'" "")
-  if(latest_release IN_LIST versions)
+  if(text MATCHES "releasedPrograms[(]")
     list(APPEND fixtures latest_release)
-    list(REMOVE_ITEM versions ${latest_release})
-  endif()
-  if(versions)
-    list(APPEND labels older)
   endif()
   if(name MATCHES "^(images/vm|programs/examples|services/vm_job)$")
     list(APPEND fixtures guest)

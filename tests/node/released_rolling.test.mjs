@@ -1,35 +1,43 @@
-// Members of this version and of a released one exchange every kind of data, and a rolling upgrade
-// keeps it. Until its upgrade, each member is operated with the client of the other version.
-// A rolling downgrade to a release with the same layout also keeps the data, without a restore.
+// A cluster goes from the previous release to this version one node at a time, and back, and loses nothing.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
-import { admit, formCluster, keysOf, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
+import { admit, clusterOf, formCluster, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
 import { configHelpers } from './lib/configs.mjs';
 import { lacking } from './lib/installed.mjs';
 import { startOrigin } from './lib/origin.mjs';
 import { asOwner, releasedPrograms } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { newPublisher } from './lib/signing.mjs';
-import { hasReplica } from './lib/stored.mjs';
-import { until } from './lib/wait.mjs';
+import { hasFile, hasReplica } from './lib/stored.mjs';
+import { until, untilEqual } from './lib/wait.mjs';
 
-// `level` is the highest feature level. With level 4 came consumers, and also signatures.
-const v030 = { ...releasedPrograms('0.3.0'), level: 3 };
-const v040 = { ...releasedPrograms('0.4.0'), level: 4 };
-const v060 = { ...releasedPrograms('0.6.0'), level: 5 };
-const v070 = { ...releasedPrograms('0.7.0'), level: 6 };
-const v080 = { ...releasedPrograms('0.8.0'), level: 6 };
+const old = releasedPrograms('0.9.0');
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 
-async function start(scope, name, daemon, client, options) {
-  const node = await startNode(scope, { name, program: daemon.firnd, discovery: ['exchange'], ...options });
-  node.cliOptions = { client: client.firn, env: { FIRN_DATA_DIR: node.dir } };
-  return Object.assign(node, { name });
+/** A node with the daemon of `version`. `settings` is the text of its configuration file. */
+async function start(scope, name, version, { settings = '', args = [] } = {}) {
+  const config = join(tempDir(scope), 'firn.yaml');
+  writeFileSync(config, settings);
+  const node = await startNode(scope, { name, program: version.firnd, discovery: ['exchange'], args: [`--config=${config}`, ...args] });
+  node.cliOptions = { client: version.firn, env: { FIRN_DATA_DIR: node.dir } };
+  return Object.assign(node, { name, config });
+}
+
+/** Restart `node` with the daemon of `version`, and wait until it works in the cluster of `members` again. */
+async function install(node, version, members) {
+  node.isRestarting = true;
+  assert.equal(await node.stop(), 0);
+  writeFileSync(node.config, ''); // the upgrade step for cluster.max_feature_level
+  await node.restart({ program: version.firnd, samePort: true, sameHttp: true });
+  node.isRestarting = false;
+  await untilLinked(node, ...members.filter((member) => member !== node));
+  await untilVoters([node, ...members], 3);
 }
 
 /** Store one of everything on `node`, under the node's name. `sign` has the options that sign.
@@ -74,7 +82,7 @@ async function consume(scope, node, source, { small, large, disks }) {
   assert.equal(await node.output(['kv', 'get', `${name}/new`]), '2');
   await untilGet(`/docs/cluster-config/entries/${name}`, (body) => String(body) === 'entry');
   await untilGet(`/services/${name}/call/name`, (body) => String(body) === name);
-  await untilGet(`/audit?node=${name}`, ({ items }) => items.some(({ action }) => action === 'putService'));
+  await untilGet(`/audit?node=${name}&action=putService`, ({ items }) => items.length > 0);
   assert.equal(JSON.parse(await node.output(['--node', name, 'node', '--json'])).id, source.id);
 
   const { hash } = await untilGet(`/images/${name}/1`, ({ channels }) => channels.includes('stable'));
@@ -90,99 +98,160 @@ async function consume(scope, node, source, { small, large, disks }) {
   })) assert.ok(readFileSync(join(cwd, path)).equals(content), path);
 }
 
-const untilLimit = (nodes, mib) => until('the shared setting applies on all members', async () =>
-  (await Promise.all(nodes.map((node) => node.api('GET', '/limits'))))
-    .every((limits) => limits.upload_bytes_per_s === mib << 20));
+/** Writes through one node without interruption, and remembers what the node has acknowledged. */
+class Writer {
+  /** @type {Record<string, string>} */
+  acknowledged = {};
+  #unexpected = [];
+  #isStopped = false;
+  #done;
 
-/** A consumer of `version` joins through `member`, reads its signed image, and cannot write. */
-async function checkConsumer(scope, version, member, { disks }, args) {
-  const node = await admit(member, await start(scope, `reader-${member.name}`, version, version, { args }), '--consumer');
-  const cwd = tempDir(scope);
-  await until('the consumer has the image', async () =>
-    (await node.cli(['images', 'get', `${member.name}:stable`, '-o', 'disk'], { cwd })).code === 0);
-  assert.ok(readFileSync(join(cwd, 'disk')).equals(disks[0]));
-  await node.fails(['kv', 'set', 'key', 'value'], 1, /consumer/);
-  assert.equal(await node.stop(), 0);
+  /** `kind` is key, entry or file. */
+  constructor(scope, node, kind) {
+    Object.assign(this, { node, kind, prefix: `written-${node.name}-` });
+    this.#done = this.#run();
+    scope.after(() => this.stop());
+  }
+
+  get count() {
+    return Object.keys(this.acknowledged).length;
+  }
+
+  async #run() {
+    const path = { key: '/cluster/kv/', entry: '/docs/metadata/entries/', file: '/blobs?name=' }[this.kind];
+    for (let i = 0; !this.#isStopped; i++) {
+      const [name, body] = [this.prefix + i, randomBytes(this.kind === 'file' ? 10_000 : 10).toString('hex')];
+      const wasRestarting = this.node.isRestarting;
+      try {
+        await this.node.api('PUT', path + name, { body });
+        this.acknowledged[name] = body;
+      } catch (error) {
+        // The restart of another node can interrupt only the write of a key, during an election.
+        const isElection = this.kind === 'key' && error.status >= 503;
+        if (!wasRestarting && !this.node.isRestarting && !isElection) this.#unexpected.push(error.message);
+      }
+      await sleep(this.kind === 'file' ? 500 : 100); // limits the amount of data
+    }
+  }
+
+  async untilMore() {
+    const { count } = this;
+    await until(`${this.node.name} has acknowledged more writes (${this.kind})`, () => this.count >= count + 3);
+  }
+
+  stop() {
+    this.#isStopped = true;
+    return this.#done;
+  }
+
+  async #readAll(reader) {
+    const values = {};
+    if (this.kind === 'file') {
+      for (const name in this.acknowledged) {
+        const { matches: [{ hash }] } = await this.node.api('GET', `/resolve?what=${name}`);
+        values[name] = String(await reader.api('GET', `/blobs/${hash}?fetch=peers`));
+      }
+      return values;
+    }
+    const path = this.kind === 'key' ? '/cluster/kv?' : '/docs/metadata/entries?values=true&';
+    for (let cursor = ''; cursor !== null;) {
+      const { items, next } = await reader.api('GET', `${path}prefix=${this.prefix}&limit=1000${cursor}`);
+      for (const { key, value } of items) if (key in this.acknowledged) values[key] = value;
+      cursor = next && `&cursor=${encodeURIComponent(next)}`;
+    }
+    return values;
+  }
+
+  /** After stop(): each of `readers` has every acknowledged write. */
+  async check(readers) {
+    assert.deepEqual(this.#unexpected, []);
+    for (const reader of readers) await untilEqual(() => this.#readAll(reader), this.acknowledged);
+  }
 }
 
-async function mixAndUpgrade(scope, old, leading) {
-  const other = leading === old ? current : old;
-  const publisher = old.level >= 4 && newPublisher(scope);
-  const args = publisher ? [`--trust.publishers=${publisher.entry()}`] : [];
-  const nodes = await Promise.all([
-    start(scope, 'atlas', leading, other, { args: [`--cluster.max_feature_level=${old.level}`, ...args] }),
-    start(scope, 'birch', other, leading, { args }),
-    start(scope, 'cedar', old, current, { args })]);
-  await formCluster(nodes);
-  await untilVoters(nodes, 3);
-  assert.equal((await keysOf(nodes[1])).leader, nodes[0].id);
-
-  const stored = await Promise.all([0, 1].map((i) => produce(scope, nodes[i], publisher ? ['--sign', publisher.file] : [])));
-  await Promise.all([0, 1].map((i) => consume(scope, nodes[1 - i], nodes[i], stored[i])));
-  for (const i of [0, 1]) {
-    await nodes[i].succeed(['config', 'set', '--all', `limits.upload=${70 + i}MiB`]);
-    await untilLimit(nodes, 70 + i);
+/** A mixed cluster exchanges every kind of data, and a shared setting, in both directions. */
+async function exchange(scope, pair, nodes, sign) {
+  const stored = await Promise.all(pair.map((node) => produce(scope, node, sign)));
+  await Promise.all([0, 1].map((i) => consume(scope, pair[1 - i], pair[i], stored[i])));
+  for (const [i, member] of pair.entries()) {
+    await member.succeed(['config', 'set', '--all', `limits.upload=${70 + i}MiB`]);
+    for (const node of nodes) await untilEqual(async () => (await node.api('GET', '/limits')).upload_bytes_per_s, (70 + i) << 20);
   }
-  for (const [i, version] of old.level >= 4 ? [other, leading].entries() : [])
-    await checkConsumer(scope, version, nodes[i], stored[i], args);
-
-  for (const i of [leading === old ? 0 : 1, 2]) {
-    const { name, dir, p2p: [listen] } = nodes[i];
-    assert.equal(await nodes[i].stop(), 0);
-    nodes[i] = await start(scope, name, current, current, { dir, listen, args });
-    await untilLinked(nodes[i], ...nodes.filter((node) => node !== nodes[i]));
-    await untilVoters(nodes, 3);
-    await until('a key can be written', async () => (await nodes[i].cli(['kv', 'set', name, 'upgraded'])).code === 0);
-  }
-  await untilLimit(nodes, 71);
-  // cedar has downloaded only its replicas, so the rest must come from the upgraded members.
-  await Promise.all([0, 1].map((i) => consume(scope, nodes[2], nodes[i], stored[i])));
+  return stored;
 }
 
-/** The current programs write all data. The members then return to `old`, and one is upgraded again. */
-async function downgrade(scope, old) {
-  const nodes = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => start(scope, name, current, current)));
-  const [atlas, birch] = nodes;
-  const install = async (node, version) => {
-    await node.stopAndRestart({ samePort: true, program: version.firnd });
-    node.cliOptions.client = version.firn;
-    await untilLinked(node, ...nodes.filter((other) => other !== node));
-    await until('a key can be written', async () => (await node.cli(['kv', 'set', node.name, 'restarted'])).code === 0);
-  };
-  const upload = async (query, body) => (await atlas.api('PUT', `/blobs?${query}`, { body, ...asOwner(atlas) })).hash;
-  const listFiles = async (query = '') => (await atlas.api('GET', `/files${query}`, asOwner(atlas))).items.map(({ hash }) => hash);
-  await formCluster(nodes);
+/** `settings` are those of every node before its upgrade, and `level` is the cluster's feature level with them. */
+async function upgrade(scope, { settings, level }) {
+  const publisher = newPublisher(scope);
+  const sign = ['--sign', publisher.file];
+  const startOld = (name, ...args) => start(scope, name, old, { settings, args: [`--trust.publishers=${publisher.entry()}`, ...args] });
+  const members = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => startOld(name)));
+  const consumers = await Promise.all(['hazel', 'ivy'].map((name) => startOld(name, '--node.labels=role=host')));
+  const nodes = [...members, ...consumers];
+  const [atlas, birch, cedar, hazel, ivy] = nodes;
+  await formCluster(members);
+  for (const consumer of consumers) await admit(atlas, consumer, '--consumer');
   await untilVoters(nodes, 3);
+  const levels = () => Promise.all(nodes.map(async (node) => (await clusterOf(node)).feature_level.current));
+  await untilEqual(levels, nodes.map(() => level));
+
+  let version = 0;
+  async function release(member) {
+    const bytes = randomBytes(100_000);
+    const image = JSON.parse(await member.output(['images', 'add', `web:${++version}`, '-', '--json', ...sign], { input: bytes }));
+    await member.succeed(['images', 'promote', `web:${version}`, 'stable', '--wait', '--timeout', '90s', ...sign]);
+    for (const consumer of consumers) {
+      assert.ok(hasFile(consumer, { hash: image.hash, bytes }), `${consumer.name} has web:${version}`);
+      assert.equal((await consumer.api('GET', '/images/web/stable')).version, String(version));
+    }
+  }
+  await atlas.succeed(['images', 'rollout', 'web:stable', '--where', 'role=host']);
+  await release(atlas);
+  const before = await produce(scope, cedar, sign);
+
+  const writers = [...members.flatMap((node) => ['key', 'entry'].map((kind) => new Writer(scope, node, kind))),
+    ...nodes.map((node) => new Writer(scope, node, 'file'))];
+  async function upgradeInTurn(...turn) {
+    for (const node of turn) {
+      await install(node, current, members);
+      await Promise.all(writers.map((writer) => writer.untilMore()));
+    }
+  }
+  await upgradeInTurn(birch);
+  await untilEqual(levels, nodes.map(() => 6));
+  await upgradeInTurn(hazel);
+
+  // Half-way, the previous client operates the upgraded birch, and the current client operates atlas.
+  atlas.cliOptions.client = current.firn;
+  const [ofAtlas, ofBirch] = await exchange(scope, [atlas, birch], nodes, sign);
+  for (const member of [birch, atlas]) await release(member);
+
+  await upgradeInTurn(atlas, cedar, ivy);
+  for (const node of nodes) node.cliOptions.client = current.firn;
+  await release(cedar);
+  await Promise.all(writers.map((writer) => writer.stop()));
+  for (const writer of writers) await writer.check(writer.kind === 'file' ? [writer.node === atlas ? ivy : atlas] : nodes);
+  await Promise.all([consume(scope, atlas, cedar, before), consume(scope, cedar, atlas, ofAtlas), consume(scope, cedar, birch, ofBirch)]);
+}
+
+/** The current programs write all data, and the members then return to the previous release. */
+async function downgrade(scope) {
+  const members = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => start(scope, name, current)));
+  const [atlas, birch] = members;
+  await formCluster(members);
+  await untilVoters(members, 3);
   const stored = await produce(scope, atlas, []);
-  await upload('tag=nightly&keep=tag', 'only a tag holds this');
-  const notes = [await upload('name=notes', 'first'), await upload('name=notes', 'second')];
-
-  for (const node of nodes) await install(node, old);
+  for (const node of members) {
+    await install(node, old, members);
+    node.cliOptions.client = old.firn;
+  }
   await consume(scope, birch, atlas, stored);
-  assert.equal(await atlas.output(['get', 'nightly', '-o', '-']), 'only a tag holds this');
-  notes.push(await upload('name=notes', 'third'));
-  assert.deepEqual((await listFiles()).filter((hash) => notes.includes(hash)).sort(), [...notes].sort());
-
-  await install(atlas, current);
-  assert.deepEqual((await listFiles('?versions=current')).filter((hash) => notes.includes(hash)), [notes[2]]);
 }
 
-// In scopes of their own: an upgraded node must stop before its predecessor's folder is removed.
-describe('a mixed cluster', { concurrency: true }, () => {
-  test('a leader of 0.3.0 works with current members, and through an upgrade', { skip: v030.skip || lacking('sqlite3') },
-    () => scoped((scope) => mixAndUpgrade(scope, v030, v030)));
-  test('a current leader works with members of 0.3.0, and through their upgrade', { skip: v030.skip || lacking('sqlite3') },
-    () => scoped((scope) => mixAndUpgrade(scope, v030, current)));
-  test('a leader of 0.4.0 works with current members and consumers, and through an upgrade', { skip: v040.skip || lacking('sqlite3') },
-    () => scoped((scope) => mixAndUpgrade(scope, v040, v040)));
-  test('a leader of 0.6.0 works with current members and consumers, and through an upgrade', { skip: v060.skip || lacking('sqlite3') },
-    () => scoped((scope) => mixAndUpgrade(scope, v060, v060)));
-  test('a leader of 0.7.0 works with current members and consumers, and through an upgrade', { skip: v070.skip || lacking('sqlite3') },
-    () => scoped((scope) => mixAndUpgrade(scope, v070, v070)));
-  test('a leader of 0.8.0 works with current members and consumers, and through an upgrade', { skip: v080.skip || lacking('sqlite3') },
-    () => scoped((scope) => mixAndUpgrade(scope, v080, v080)));
-  test('the members return to 0.7.0 without a restore', { skip: v070.skip || lacking('sqlite3') },
-    () => scoped((scope) => downgrade(scope, v070)));
-  test('the members return to 0.8.0 without a restore', { skip: v080.skip || lacking('sqlite3') },
-    () => scoped((scope) => downgrade(scope, v080)));
+describe('one node at a time', { skip: old.skip || lacking('sqlite3') }, () => {
+  test('three members and two consumers are upgraded under writes and releases',
+    () => scoped((scope) => upgrade(scope, { level: 6 })));
+  test('so is a cluster that was held at feature level 4',
+    () => scoped((scope) => upgrade(scope, { settings: 'cluster.max_feature_level: 4\n', level: 4 })));
+  test('the members return to the previous release without a restore', () => scoped(downgrade));
 });

@@ -1,4 +1,4 @@
-// Releases in a cluster with nodes, followers and clients of 0.5.0 or a later release, and during its upgrade.
+// Releases in a cluster with nodes, followers and clients of the previous release, and during its upgrade.
 
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,18 +6,14 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code } from './lib/cli.mjs';
-import { admit, clusterOf, formCluster, keysOf, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
+import { admit, formCluster, keysOf, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
 import { configHelpers } from './lib/configs.mjs';
 import { releasedPrograms } from './lib/released.mjs';
 import { fileScope, scoped, tempDir } from './lib/scope.mjs';
 import { hasFile } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
-// `level` is the highest feature level.
-const v050 = { ...releasedPrograms('0.5.0'), number: '0.5.0', level: 4 };
-const v060 = { ...releasedPrograms('0.6.0'), number: '0.6.0', level: 5 };
-const v070 = { ...releasedPrograms('0.7.0'), number: '0.7.0', level: 6 };
-const v080 = { ...releasedPrograms('0.8.0'), number: '0.8.0', level: 6 };
+const old = releasedPrograms('0.9.0');
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 const { folderOf } = configHelpers(fileScope());
 const WAIT = ['--wait', '--timeout', '90s'];
@@ -102,7 +98,7 @@ async function releaseImages(jobs, hosts) {
 }
 
 /** Each job releases a good revision, and then one that fails on another follower of the first stage. */
-async function releaseConfigurations(scope, old, jobs, hosts) {
+async function releaseConfigurations(scope, jobs, hosts) {
   await jobs[0][0].succeed(publish('app', 'first'));
   const followers = hosts.flatMap((host) => [old, current].map((version) => new Follower(scope, host, 'app', version)));
   const checkAll = (text) => assert.deepEqual(followers.map(({ loaded }) => loaded.at(-1)), followers.map(() => text));
@@ -110,9 +106,7 @@ async function releaseConfigurations(scope, old, jobs, hosts) {
     const [ring, others] = i < 2 ? ['old', followers.slice(2)] : ['new', followers.slice(0, 2)];
     const stages = ['--stages', `ring=${ring}`, '--settle', '0', ...WAIT];
     await untilRollout(node, 'configs/app', 'completed', followers.length);
-    const { err } = await node.succeed(publish('app', `good${i}`, ...stages), options);
-    if (old !== v050) assert.doesNotMatch(err, /Upgrade/);
-    else if (node.cliOptions.client === current.firn && options.client === current.firn) assert.match(err, /Upgrade .*\bold\b.*0\.5\.0/);
+    await node.succeed(publish('app', `good${i}`, ...stages), options);
     checkAll(`good${i}`);
 
     followers[i].failWith(`bad${i}`);
@@ -125,9 +119,9 @@ async function releaseConfigurations(scope, old, jobs, hosts) {
 }
 
 // Two members have one voter, so the leader cannot change.
-async function releaseInMixedCluster(scope, old, leading) {
+async function releaseInMixedCluster(scope, leading) {
   const other = leading === old ? current : old;
-  const members = await Promise.all([start(scope, 'atlas', leading, `--cluster.max_feature_level=${old.level}`), start(scope, 'birch', other)]);
+  const members = await Promise.all([start(scope, 'atlas', leading), start(scope, 'birch', other)]);
   await formCluster(members);
   const hosts = [await addHost(scope, members[0], 'old', old), await addHost(scope, members[0], 'new', current)];
   for (const member of members) await untilLinked(member, ...hosts);
@@ -136,18 +130,17 @@ async function releaseInMixedCluster(scope, old, leading) {
 
   const jobs = [old, current].flatMap(({ firn }) => members.map((node) => [node, { client: firn }]));
   await releaseImages(jobs, hosts);
-  await releaseConfigurations(scope, old, jobs, hosts);
+  await releaseConfigurations(scope, jobs, hosts);
 
-  const [older, newer] = leading === old ? members : [...members].reverse();
+  const newer = members[leading === old ? 1 : 0];
   await hosts[0].stop();
   await newer.addImage('web:last');
-  if (old === v050) await older.fails(publish('app', 'last', '--tolerate', '1', ...WAIT), code.usage, /too old/, { client: current.firn });
   for (const args of [['images', 'promote', 'web:last', 'stable', '--preload'], publish('app', 'last')])
     assert.match((await newer.succeed([...args, '--tolerate', '1', ...WAIT])).err, /\bold: it is offline/);
 }
 
 /** Begin four staged releases. Returns the followers of each, in the order of `hosts`. */
-async function beginStages(scope, old, node, hosts) {
+async function beginStages(scope, node, hosts) {
   const followers = {};
   for (const name of ['trial', 'running', 'paused', 'halted']) {
     await node.succeed(publish(name, 'one'));
@@ -168,13 +161,13 @@ async function beginStages(scope, old, node, hosts) {
   return followers;
 }
 
-async function upgradeDuringRollouts(scope, old) {
+async function upgradeDuringRollouts(scope) {
   const members = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => start(scope, name, old)));
   const [atlas, birch, cedar] = members;
   await formCluster(members);
   const hosts = [await addHost(scope, atlas, 'first', old), await addHost(scope, atlas, 'last', old)];
   await untilVoters([...members, ...hosts], 3);
-  const followers = await beginStages(scope, old, atlas, hosts);
+  const followers = await beginStages(scope, atlas, hosts);
   const histories = () => Object.values(followers).map((pair) => pair.map(({ loaded }) => loaded.join()));
   await atlas.addImage('web:1');
   const preloaded = await atlas.addImage('web:2');
@@ -198,8 +191,6 @@ async function upgradeDuringRollouts(scope, old) {
     node.cliOptions.client = current.firn;
     await untilVoters([...members, ...hosts], 3);
   }
-  for (const node of [...members, ...hosts])
-    await until('the level has risen', async () => (await clusterOf(node)).feature_level.current >= 6);
   await checkUnchanged();
 
   // The other followers keep running with the old version.
@@ -221,14 +212,8 @@ async function upgradeDuringRollouts(scope, old) {
   for (const host of hosts) assert.equal((await host.api('GET', '/images/web/stable')).version, '2');
 }
 
-for (const old of [v050, v060, v070, v080]) {
-  const { number, skip } = old;
-  describe(`releases with ${number}`, { concurrency: true }, () => {
-    test(`a mixed cluster releases under a leader of ${number}`, { skip },
-      () => scoped((scope) => releaseInMixedCluster(scope, old, old)));
-    test(`a cluster with nodes of ${number} releases under a current leader`, { skip },
-      () => scoped((scope) => releaseInMixedCluster(scope, old, current)));
-    test(`stages and a preload of ${number} continue through a rolling upgrade`, { skip },
-      () => scoped((scope) => upgradeDuringRollouts(scope, old)));
-  });
-}
+describe('releases with the previous version', { concurrency: true, skip: old.skip }, () => {
+  test('a mixed cluster releases under a leader of the previous version', () => scoped((scope) => releaseInMixedCluster(scope, old)));
+  test('a mixed cluster releases under a current leader', () => scoped((scope) => releaseInMixedCluster(scope, current)));
+  test('stages and a preload continue through a rolling upgrade', () => scoped(upgradeDuringRollouts));
+});

@@ -15,7 +15,7 @@ import { runScript } from './transcript/script.mjs';
 import { Transcript } from './transcript/transcript.mjs';
 
 const { PREVIOUS, FIRND, FIRN } = process.env;
-const previous = PREVIOUS ? { firnd: `${PREVIOUS}/firnd`, firn: `${PREVIOUS}/firn` } : releasedPrograms('0.8.0');
+const previous = PREVIOUS ? { firnd: `${PREVIOUS}/firnd`, firn: `${PREVIOUS}/firn` } : releasedPrograms('0.9.0');
 const current = { firnd: FIRND, firn: FIRN };
 
 test('additions pass, and other changes are differences', () => {
@@ -36,7 +36,7 @@ test('additions pass, and other changes are differences', () => {
 test('a reason covers only its own difference, and fails without it', async (t) => {
   const fails = ['exit: 0 -> 1'];
   const transcript = new Transcript(t, [current, current],
-    [{ reason: 'An example.', steps: { explained: fails, other: fails, equal: fails, deleted: fails } }]);
+    [{ reason: 'An example.', upgrade: 'None.', steps: { explained: fails, other: fails, equal: fails, deleted: fails } }]);
   for (const [title, ...exits] of [['explained', 0, 1], ['other', 0, 2], ['equal', 0, 0], ['mistyped', 2, 2]])
     await transcript.step(title, {}, (_, i) => ({ exit: exits[i], stderr: '' }));
   assert.deepEqual(transcript.problems.map((problem) => problem.split('\n')[0]), ['other', 'equal', 'mistyped', 'deleted']);

@@ -1,6 +1,29 @@
-// The intended differences from the previous release, as the test prints them:
-//
-//     { reason: 'A sentence.', steps: { 'ivy: firn cluster ls': ['out.1.1: "-" -> "connected"'] } }
+// The intended differences from the previous release, as the test prints them.
+
+const CHECK_CONFIG = 'env -i $(command -v firnd) --check-config';
+const IMPORT = 'firn docs import texts >&2 && firn docs get texts size && firn docs rm texts size';
 
 /** @type {import('./transcript.mjs').Change[]} */
-export const CHANGES = [];
+export const CHANGES = [
+  {
+    reason: 'Every cluster uses all features, so the setting cluster.max_feature_level no longer exists.',
+    upgrade: 'Remove it from the configuration file and the flags of each node, before you upgrade that node.',
+    steps: {
+      [`oak: ${CHECK_CONFIG} --cluster.max_feature_level=6 >&2`]: ['exit: 0 -> 2'],
+      [`oak: printf 'node.name: oak\\ncluster.max_feature_level: 6\\n' >firn.yaml; ${CHECK_CONFIG} --config=firn.yaml >&2`]: ['exit: 0 -> 2'],
+    },
+  },
+  {
+    reason: 'A shared setting is not rewritten into the forms that 0.2.0 could read.',
+    upgrade: 'None, unless a script compares the listed value as a string. Both forms mean the same to every node.',
+    steps: { 'ivy: GET /cluster/settings': ['body.items.0.value: "90m" -> "1.5h"'] },
+  },
+  {
+    reason: 'The client does not guess an encoding. It reads UTF-8, and UTF-16 with a byte order mark.',
+    upgrade: 'Convert other input with `iconv -f ENCODING -t UTF-8`.',
+    steps: {
+      [`laptop: iconv -t UTF-16LE lines | ${IMPORT}`]: ['exit: 0 -> 1'],
+      [`laptop: iconv -t UTF-32 lines | ${IMPORT}`]: ['exit: 0 -> 1'],
+    },
+  },
+];

@@ -43,7 +43,7 @@ export class Installation {
     this.#programs = { firnd: resolve(firnd), firn: resolve(firn) };
     this.#top = this.variables.TOP = tempDir(scope);
     mkdirSync(join(this.#top, 'bin'));
-    symlinkSync(resolve(firn), join(this.#top, 'bin/firn'));
+    for (const [name, path] of Object.entries(this.#programs)) symlinkSync(path, join(this.#top, 'bin', name));
   }
 
   /** Create the network. The script performs the set-up, so that its commands are compared too. */

@@ -521,6 +521,27 @@ async function restart({ laptop, job, atlas, hazel, ivy }) {
   await laptop.run(`${download} -C - -o part && cksum part`);
 }
 
+/** Settings in the forms that the manual shows. @param {Hosts} hosts */
+async function settings({ atlas, ivy, oak }) {
+  const check = 'env -i $(command -v firnd) --check-config';
+  await oak.run(`${check} --cluster.max_feature_level=6 >&2`);
+  await oak.run(`printf 'node.name: oak\\ncluster.max_feature_level: 6\\n' >firn.yaml; ${check} --config=firn.yaml >&2`);
+  await oak.run(`sed -i /max_feature_level/d firn.yaml; ${check} --config=firn.yaml >&2`);
+  await atlas.run('firn config set --all images.grace=1.5h >&2');
+  await ivy.until('/cluster/settings', ({ items }) => items.length === 2);
+  await ivy.request('GET /cluster/settings', { measured: ['*revision'] });
+  await atlas.run('firn config rm --all images.grace');
+}
+
+/** An import in the encodings that editors and shells write. @param {Hosts} hosts */
+async function encodings({ laptop }) {
+  await laptop.prepare(`firn docs new texts && echo '{"key":"size","value":"gr\\u00f6\\u00dfer"}' >lines`);
+  for (const convert of ['cat lines', String.raw`printf '\xef\xbb\xbf' | cat - lines`, 'iconv -t UTF-16 lines',
+    'iconv -t UTF-16LE lines', 'iconv -t UTF-32 lines'])
+    await laptop.run(`${convert} | firn docs import texts >&2 && firn docs get texts size && firn docs rm texts size`);
+  await laptop.run('iconv -t UTF-16LE lines | iconv -f UTF-16LE -t UTF-8 | firn docs import texts >&2 && firn docs get texts size');
+}
+
 /** @param {Hosts} hosts */
 async function errors({ laptop, ivy, oak }) {
   await laptop.run('firn imagse', { expect: code.usage });
@@ -591,6 +612,7 @@ export async function runScript(transcript, publisher) {
   const trust = `--trust.publishers=${publisher.entry('web', 'large', 'vm', 'config:*')}`;
   await all(Object.entries(LABELS), ([name, labels]) => hosts[name].start([`--node.labels=${labels}`, trust]));
   for (const part of [cluster, peers, summaries, files, tags, names, stoppedService, folders, documents, cleanUp, authors, keys,
-    images, rollouts, configurations, services, monitoring, uploads, overlays, errors, departure, afterwards, tokens, restart, leaving])
+    images, rollouts, configurations, services, monitoring, uploads, overlays, settings, encodings, errors, departure, afterwards, tokens,
+    restart, leaving])
     await part(hosts);
 }

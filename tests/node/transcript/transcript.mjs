@@ -9,6 +9,7 @@ import { Installation } from './installation.mjs';
 /**
  * @typedef {object} Change an intended difference
  * @property {string} reason
+ * @property {string} upgrade what a user who relies on the former result must do
  * @property {Record<string, string[]>} steps the exact differences, by the title of their step
  *
  * @typedef {object} StepOptions
@@ -46,8 +47,8 @@ export class Transcript {
    */
   constructor(scope, versions, changes) {
     this.#installations = versions.map((programs) => new Installation(scope, programs));
-    this.#intended = changes.flatMap(({ reason, steps }) => {
-      assert.ok(reason, 'a change needs a reason');
+    this.#intended = changes.flatMap(({ reason, upgrade, steps }) => {
+      assert.ok(reason && upgrade, 'a change needs a reason and an upgrade step');
       return Object.entries(steps).flatMap(([title, lines]) => lines.map((line) => ({ title, line })));
     });
   }
