@@ -286,11 +286,15 @@ async function checkChanges({ a, b, c, d }, cwd) {
   ]) await untilResponses(node, { [`/images/${path}`]: expected });
 }
 
-/** The channel gets its hash from the stored history, and so refuses other content under the name of its version. */
+/** The channel gets its hash from the stored history, so it never passes to other content of its version. */
 async function checkChannelBinding({ a }) {
   const { hash } = await get(a, '/images/web/1');
-  await a.succeed(['images', 'rm', 'web:1', '--hash', hash]);
-  await a.addImage('web:1');
+  const other = await a.addBytes(Buffer.from('untested'));
+  const entryOf = (content) => `/docs/image-catalogue/entries/${encodeURIComponent(`image/web/1/${content}/`)}`;
+  // The earlier content wins a conflict, unless the later one was promoted.
+  await a.api('PUT', entryOf(other.hash), { json: { size: other.size, format: 'raw', added: '2000-01-01T00:00:00.000Z' } });
+  await untilResponses(a, { '/images/web/1': { conflict: true }, '/images/web/stable': { hash } });
+  await a.api('DELETE', entryOf(hash));
   await untilResponses(a, { '/images/web/stable/content': { code: 'channel_unresolved' } });
 }
 
