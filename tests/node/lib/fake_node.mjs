@@ -92,8 +92,8 @@ const storage = {
 };
 
 /** The response to GET /findings with these entries of a verdict. */
-export const findings = (problems = []) =>
-  ({ json: { items: [], next: null, verdict: { state: problems.length ? 'needs_attention' : 'healthy', reason: null, problems, notices: [] } } });
+export const findings = (entries = []) =>
+  ({ json: { items: [], next: null, verdict: { state: entries.length ? 'needs_attention' : 'healthy', reason: null, problems: entries, notices: [] } } });
 
 /** The response to a poll of /events without events. */
 export const noEvents = { json: { events: [], next: 'abcdef-1', reset: false } };
