@@ -381,6 +381,7 @@ static const char *news_name(const struct peer *p, enum core_news news)
     case CORE_NEWS_DISCOVERED:
         return "discovered";
     case CORE_NEWS_STATE:
+    case CORE_NEWS_OUTDATED:
         return "state";
     case CORE_NEWS_BANNED:
         return p->is_banned ? "banned" : "unbanned";
