@@ -346,7 +346,10 @@ test('a file that vanishes during firn send is skipped with a note', async (t) =
   const host = `127.0.0.1:${proxy.address().port}`;
   const node = await Firnd.start(t, { args: [`--http.allowed_hosts=${host}`] });
   const cwd = tempDir(t);
-  writeFiles(cwd, { 'logs/kept': 'kept', 'logs/large': randomBytes(MiB), 'logs/small': 'small' });
+  // These files occupy all connections, so the client opens the other two only after it has connected.
+  const kept = Array.from({ length: 32 }, (_, i) => `logs/kept${i}`).sort();
+  writeFiles(cwd, { ...Object.fromEntries(kept.map((path) => [path, randomBytes(MiB / 2)])),
+    'logs/large': randomBytes(MiB), 'logs/small': 'small' });
   // The client connects only after it has listed the folder.
   const { hostname, port } = new URL(node.url(''));
   proxy.on('connection', (client) => {
@@ -357,5 +360,5 @@ test('a file that vanishes during firn send is skipped with a note', async (t) =
   assert.match(err, /not sent: logs\/large: was removed in the meantime/);
   assert.match(err, /not sent: logs\/small: was removed in the meantime/);
   await node.succeed(['get', 'logs', '-o', 'copy'], { cwd });
-  assert.deepEqual(listed(join(cwd, 'copy')), ['logs', 'logs/kept']);
+  assert.deepEqual(listed(join(cwd, 'copy')), ['logs', ...kept]);
 });

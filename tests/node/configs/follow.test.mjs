@@ -633,7 +633,7 @@ test('unavailable content and a refused report are retried, and a failed check i
     'GET /api/v1/configs/x/content': (request, response) => fake.answer(response,
       ++lists < 2 ? problem(503, 'config_unavailable', 'no holder is online') : { json: { items: [], next: null } }),
     'POST /api/v1/configs/x/followers': (request, response) => fake.answer(response,
-      ++reports < 2 ? problem(503, 'no_majority', 'no majority') : { status: 204 }),
+      read(join(cwd, 'log')) && ++reports < 2 ? problem(503, 'no_majority', 'no majority') : { status: 204 }),
   });
   const follower = fake.spawn(['follow', 'x', 'conf.d', '--check', 'echo ran >>log; false'], { cwd });
   t.after(() => follower.kill('SIGKILL'));
@@ -660,8 +660,9 @@ test('a proxy that responds in place of the node causes no deletion, and no repo
       'GET /api/v1/configs/x': (request, response, url) => url.searchParams.has('wait') ||
         fake.answer(response, fromNode({ json: { ...FAKE_REVISION, files } })),
       'GET /api/v1/configs/x/content': (request, response) => fake.answer(response, lists.shift() ?? fromNode(list)),
-      'POST /api/v1/configs/x/followers': (request, response) =>
-        fake.answer(response, reports.shift() ?? (delivered++, fromNode({ status: 204 }))),
+      // The follower also reports the obstacle, before its command.
+      'POST /api/v1/configs/x/followers': (request, response) => fake.answer(response, !read(join(cwd, `${path}.log`))
+        ? fromNode({ status: 204 }) : reports.shift() ?? (delivered++, fromNode({ status: 204 }))),
       other: (request) => (request.url.includes('/blobs/') ? fromNode({ type: 'application/octet-stream', text: 'good' }) : null),
     });
     const follower = fake.spawn(['follow', 'x', path, '--exec', `ls ${path} >>${path}.log`], { cwd });
@@ -692,7 +693,7 @@ test('a node that lacks the route ends the follower', async (t) => {
   const got = await within(STEP_MS, 'firn follow ends',
     fake.cli(['follow', 'x', 'conf.d'], { cwd: tempDir(t) }));
   assert.match(got.err, /does not support this request/);
-  assert.equal(got.code, code.failed);
+  assert.equal(got.code, code.notFound);
 });
 
 // This case takes the cluster apart.
