@@ -83,17 +83,9 @@ function list(doc, url) {
   return { json: { items: page.map((k) => doc.item(k)), next } };
 }
 
-function removesKeys(doc, at) {
-  const answer = problem(409, 'doc_removes_keys', 'other keys would go as well');
-  answer.json.keys = doc.below(at).slice(0, 20)
-    .map((k) => keyFields(Buffer.from(k, 'latin1')));
-  return answer;
-}
-
 function write(doc, at, value, isPrefix) {
   const isNew = !doc.entries.has(at);
-  if (doc.below(at).length && !isPrefix) return removesKeys(doc, at);
-  for (const k of doc.below(at)) doc.entries.delete(k);
+  for (const k of isPrefix ? doc.below(at) : []) doc.entries.delete(k);
   doc.sorted = null;
   if (value === null) {
     doc.entries.delete(at);
@@ -140,17 +132,10 @@ async function lines(doc, request) {
     const at = keyOf(v).toString('latin1');
     const value = v.delete ? null
       : v.value === undefined ? Buffer.from(v.value_b64, 'base64url') : Buffer.from(v.value);
-    const done = write(doc, at, value, v.prefix);
-    if (done.status < 300) answer[v.delete ? 'deleted' : 'written']++;
-    else {
-      answer.failed++;
-      answer.errors.push({ line: answer.lines, code: 'doc_removes_keys', detail: done.json.detail });
-    }
+    write(doc, at, value, v.prefix);
+    answer[v.delete ? 'deleted' : 'written']++;
   }
-  if (!answer.failed) return { json: answer };
-  const refusal = problem(422, 'doc_lines_failed', 'some lines could not be written');
-  Object.assign(refusal.json, answer);
-  return refusal;
+  return { json: answer };
 }
 
 function listen(doc, request, response) {
