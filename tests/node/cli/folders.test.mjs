@@ -17,12 +17,10 @@ import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
 import { scoped, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
-const released = releasedPrograms('0.2.0');
 
 const listed = (dir) => readdirSync(dir, { recursive: true }).sort();
 
@@ -184,18 +182,6 @@ test('modification times and file names are preserved', async (t) => {
     assert.equal((await node.ended(id)).state, 'completed');
     assert.deepEqual((await node.status(hash)).names, ['film.mkv']);
   });
-
-  await t.test('a released node and client read such a ticket and such a collection',
-    { skip: released.skip }, async (tt) => {
-      const old = await Firnd.start(tt, { program: released.firnd });
-      const to = tempDir(tt);
-      const ticket = await a.output(['send', '-q', '--times', 'photos'], { cwd: from });
-      execFileSync(released.firn, ['--url', old.url(''), 'get', '-q', ticket], { cwd: to });
-      execFileSync('diff', ['-r', '--no-dereference', from, to]);
-      const again = tempDir(tt);
-      await b.succeed(['get', await old.output(['send', '-q', 'photos'], { cwd: to })], { cwd: again });
-      execFileSync('diff', ['-r', '--no-dereference', from, again]);
-    });
 
   await t.test('stock iroh reads such a ticket and such a collection', async (tt) => {
     const iroh = await Iroh035.start(tt);

@@ -1,6 +1,7 @@
 // The data of the released versions in tests/released, and the programs of the latest one, which
 // tests/released/build has put into $RELEASED.
 
+import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,6 +55,7 @@ export const versionsWith = (name) =>
 
 /** { firnd, firn, skip }: two paths, and the reason to skip a test without them. */
 export function releasedPrograms(version) {
+  assert.equal(version, LATEST, 'only the latest release is built');
   const path = (name) => join(process.env.RELEASED ?? '', version, name);
   return {
     firnd: path('firnd'),
