@@ -116,3 +116,11 @@ static inline uint64_t daemon_loop_age_ms(const struct daemon *d)
 {
     return clock_mono_ms() - atomic_load(&d->last_tick_ms);
 }
+
+#define DAEMON_STALLED_MS 10000
+
+/* [any] A job that is posted now would not end, not even with a timeout. */
+static inline bool daemon_is_stalled(const struct daemon *d)
+{
+    return daemon_loop_age_ms(d) > DAEMON_STALLED_MS;
+}

@@ -23,7 +23,6 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
-#define STALLED_MS 10000
 #define NAME_MAX_BYTES 255
 
 /* None of them answers with secrets. */
@@ -183,7 +182,7 @@ static const char *part_fault(const struct call *c,
 {
     if (route == NULL)
         return err_text(ERR_NOMEM);
-    if (part->needs_loop && daemon_loop_age_ms(c->daemon) > STALLED_MS)
+    if (part->needs_loop && daemon_is_stalled(c->daemon))
         return "the event loop is not responding";
     if (caller_decide_route(&c->caller, route).verdict != ACL_ALLOWED)
         return "this login may not read this section";

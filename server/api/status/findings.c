@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
 #include "server/findings/order.h"
 #include "server/findings/verdict.h"
 #include "server/http/items.h"
@@ -71,5 +72,9 @@ void handle_findings(struct call *c)
         f->clock_lead_ms =
             (int64_t)clock_wall_ms() - (int64_t)moment_ms(client);
     f->stats.job.timeout_ms = TIMEOUT_MS;
-    call_run_any(c, reply_findings);
+    f->stats.job.has_expired = daemon_is_stalled(c->daemon);
+    if (f->stats.job.has_expired)
+        reply_findings(c);
+    else
+        call_run_any(c, reply_findings);
 }

@@ -20,7 +20,6 @@
 #include "server/services/registry.h"
 #include "transfers/transfers.h"
 
-#define STALLED_MS 10000
 #define READY_TIMEOUT_MS 2000
 #define REPORT_MAX 16384
 
@@ -137,7 +136,7 @@ static bool check_params(struct call *c)
 
 static const char *loop_fault(const struct call *c)
 {
-    return daemon_loop_age_ms(c->daemon) > STALLED_MS
+    return daemon_is_stalled(c->daemon)
                ? "the event loop has been stalled for 10 seconds"
                : NULL;
 }

@@ -37,16 +37,13 @@ const BY_PASSAGE = {
   site_has_only_replicas: ['images/sites', 'would cost all replicas'],
 };
 
-/** Only the loop ends a job that has expired, so a blocked loop yields no response instead of this finding. */
-const UNTESTED = ['node_stalled'];
-
 test('each finding is named by a test', () => {
   const files = readdirSync(at('node'), { withFileTypes: true }).filter((it) => it.isDirectory())
     .flatMap(({ name: folder }) => readdirSync(at(`node/${folder}`)).map((name) => `${folder}/${name}`))
     .filter((name) => name.endsWith('.test.mjs') && !UNRELATED.includes(name.replace('.test.mjs', '')));
   const source = [...files.map((name) => `node/${name}`), 'unit/server_api/test_findings.c'].map(read).join('\n');
   assert.deepEqual(findingCodes.map(({ code }) => code).filter((code) => !BY_PASSAGE[code] && !new RegExp(`\\b${code}\\b`).test(source)),
-    UNTESTED, 'Cause each of these findings in status/findings.test.mjs.');
+    [], 'Cause each of these findings in status/findings.test.mjs.');
 });
 
 test('the tests that do not name their finding still exist', () => {

@@ -1,10 +1,12 @@
 /* The findings whose faults a test cannot cause in a running daemon. */
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "daemon_fixture.h"
 #include "server/findings/findings.h"
+#include "server/http/server.h"
 
 static void serve(struct daemon_fixture *d)
 {
@@ -94,5 +96,31 @@ TEST(findings, report_that_descriptors_run_out)
         close(fds[--len]);
     CHECK(setrlimit(RLIMIT_NOFILE, &before) == 0);
     findings_release(&f);
+    fixture_close(&d);
+}
+
+/* This thread is the loop, so it is blocked while it waits for the response. */
+TEST(findings, report_a_blocked_loop)
+{
+    static const char request[] =
+        "GET /api/v1/findings HTTP/1.0\r\nHost: localhost\r\n\r\n";
+    const struct timeval limit = {.tv_sec = 60};
+    struct daemon_fixture d;
+    char response[4096] = "";
+    struct addr at;
+    int fd;
+
+    serve(&d);
+    atomic_fetch_sub(&d.daemon->last_tick_ms, DAEMON_STALLED_MS + 1);
+    CHECK_EQ_U64(api_bound(d.daemon->api, &at, 1), 1);
+    fd = socket(at.sa.sa_family, SOCK_STREAM, 0);
+    CHECK(fd >= 0);
+    CHECK(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0);
+    CHECK(connect(fd, &at.sa, addr_len(&at)) == 0);
+    CHECK(write(fd, request, strlen(request)) > 0);
+    CHECK(recv(fd, response, sizeof response - 1, MSG_WAITALL) > 0);
+    CHECK(strstr(response, "\"code\":\"node_stalled\"") != NULL);
+    CHECK(strstr(response, "\"complete\":false") != NULL);
+    close(fd);
     fixture_close(&d);
 }
