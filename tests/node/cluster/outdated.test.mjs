@@ -1,4 +1,4 @@
-// A member that runs a version before 0.9.0 is refused, and both sides say why.
+// A member that runs a version before 0.9.0 is refused, and both sides say why. A lower feature level is raised.
 // The old node is 0.9.0 under another version number. OUTDATED names the firnd of a real release instead.
 
 import assert from 'node:assert/strict';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { formCluster, keysOf, startNode, untilLinked, untilVoters } from '../lib/cluster.mjs';
+import { Embedded } from '../lib/embedded.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -87,4 +88,15 @@ test('a consumer that is upgraded first in a cluster at a lower level says what 
   await birch.quiet('cluster', 'join', await atlas.quiet('cluster', 'invite'));
   await until('the new member has raised the cluster', async () =>
     (await atlas.api('GET', '/cluster')).feature_level.current === 6 && !await isRefusing(hazel));
+});
+
+test('firnd raises a stored member list at its start, and libfirn does not', { skip }, async (t) => {
+  const atlas = await startNode(t, { name: 'atlas', program: released, env: { FIRN_CLUSTER_MAX_FEATURE_LEVEL: '4' } });
+  const storedLevel = () => readFileSync(join(atlas.dir, 'cluster'), 'utf8').split('\n')[0];
+  await formCluster([atlas]);
+
+  await (await Embedded.replace(t, atlas)).close();
+  assert.equal(storedLevel(), 'firn-cluster 4');
+  await atlas.restart({ program: process.env.FIRND });
+  assert.equal(storedLevel(), 'firn-cluster 6');
 });
