@@ -6554,7 +6554,7 @@ paths:
         14 seconds of its start. Otherwise a cluster that has a leader is recovered only while it has the
         finding `keys_ahead` or `keys_differ`, and the response is `kv_has_majority` without one.
       parameters:
-        - {name: force, in: query, description: "Discard the newer keys of members that cannot start the recovery, and continue from the newest of the other keys.", schema: {type: boolean, default: false}, example: false}
+        - {name: force, in: query, description: "Discard the newer keys of members that cannot start the recovery or are refused for their version, and continue from the newest of the other keys.", schema: {type: boolean, default: false}, example: false}
         - {name: report, in: query, description: "Respond with status 200 and the losses.", schema: {type: boolean, default: false}, example: false}
       responses:
         "200":

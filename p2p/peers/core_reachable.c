@@ -126,5 +126,5 @@ bool core_is_reachable(const struct core *c, const struct node_id *id)
     const struct core_peer *cp = core_find(c, id);
 
     return (cp != NULL && cp->p.state == PEER_CONNECTED) ||
-           map_get(&c->reachable, id) != NULL;
+           (map_get(&c->reachable, id) != NULL && !core_is_outdated(c, id));
 }

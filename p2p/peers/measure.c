@@ -520,6 +520,10 @@ static void check_links(struct peers *p, uint64_t now_ms)
                 link_close(l, NODE_CLOSE_BYE, "");
             continue;
         }
+        /* An outdated node counts this one as online for as long as a ticket's connection is open. */
+        if (!l->is_node && !l->is_over && core_is_outdated(p->core, &l->id) &&
+            conn_unused_ms(l->conn) > UNLINKED_UNUSED_MS)
+            link_close(l, NODE_CLOSE_BYE, node_close_text(NODE_CLOSE_OUTDATED));
         if (skips_round(p, l, now_ms))
             continue;
         exempt_if_member(p, l);

@@ -534,6 +534,20 @@ static void check_cluster(struct findings *f, const struct node *n)
             "cluster.bootstrap is still set, although the cluster exists");
 }
 
+static void report_missing_migration(struct findings *f, const struct node *n)
+{
+    struct name_list signers = {0};
+    const struct cluster_member *m;
+
+    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;)
+        if (member_can_sign(m))
+            name_list_add(&signers, m->name);
+    findings_add(f, FINDING_MEMBERS_OUTDATED, NULL,
+                 "this node cannot report the outcome of releases, because no "
+                 "permanent full member has been upgraded: %s",
+                 name_list_end(&signers));
+}
+
 /* With cluster.secret, a refused node has had no link on which to prove its membership. */
 static void check_versions(struct findings *f, const struct node *n)
 {
@@ -557,9 +571,7 @@ static void check_versions(struct findings *f, const struct node *n)
                      refused.names.text, refused.len == 1 ? "is" : "are",
                      refused.len == 1 ? "it runs" : "they run");
     else if (migration_is_due(n))
-        findings_add(f, FINDING_MEMBERS_OUTDATED, NULL,
-                     "no permanent full member has been upgraded, so this node "
-                     "cannot report the outcome of releases");
+        report_missing_migration(f, n);
 }
 
 void check_members(struct findings *f)

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "base/text.h"
 #include "server/api/cluster/kv.h"
@@ -185,12 +186,33 @@ static void on_recovered(enum err e, const struct consensus_recovery *r,
     job_finish(job, e);
 }
 
+/* Members that are refused for their version are running, and may be a majority that accepts writes. */
+static enum err check_versions(struct http_job *job)
+{
+    const struct cluster_member *m;
+
+    for (size_t it = 0; (m = node_next_member(job->node, &it)) != NULL;) {
+        if (m->is_consumer || !node_is_outdated(job->node, &m->id))
+            continue;
+        err_set(&job->em,
+                "%s may have newer keys, but is refused, because it runs a "
+                "version of Firn before " NODE_OLDEST_RELEASE
+                ". Upgrade that member instead. `firn cluster recover --force` "
+                "discards its keys.",
+                hosts_name(job->daemon->hosts, &m->id));
+        return ERR_CONFLICT;
+    }
+    return ERR_OK;
+}
+
 static void recover_run(void *arg)
 {
     struct recover_job *r = arg;
     enum err e =
         cluster_check_permanent(r->job.node, "recover the keys", &r->job.em);
 
+    if (e == ERR_OK && !r->is_forced)
+        e = check_versions(&r->job);
     if (e == ERR_OK)
         consensus_recover(node_kv_consensus(r->job.daemon->fleet->kv),
                           r->is_forced, on_recovered, r);

@@ -373,7 +373,7 @@ enum err doc_line_parse(const char *text, size_t len, uint8_t *output,
     enum err e = ERR_OK;
 
     if (!consume_char(&r, '{'))
-        return reject_line(&r, "the line must be a JSON object");
+        return reject_line(&r, "the line must be a JSON object in UTF-8");
     do {
         e = read_field(&r, &line);
     } while (e == ERR_OK && consume_char(&r, ','));

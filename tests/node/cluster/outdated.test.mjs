@@ -58,12 +58,31 @@ test('an outdated member is refused until it is upgraded, and its tickets work',
   await cedar.fetch({ ticket: await atlas.ticket(shared.hash) });
   assert.equal(await cedar.canFetch(atlas, own.hash), false);
   assert.equal(await stateOf(atlas, cedar), 'offline');
+  await until('the old node no longer counts the connections of the tickets', async () => !await cedar.isConnectedTo(atlas.id));
   assert.ok((await keysOf(cedar)).revision < (await keysOf(atlas)).revision);
 
   await cedar.stopAndRestart({ program: process.env.FIRND, samePort: true });
   await until('the upgraded member has caught up', async () => (await cedar.cli(['kv', 'get', 'after'])).out.trim() === 'refusal');
   for (const node of [atlas, birch]) await until('the finding has ended', async () => !await isRefusing(node));
   assert.equal(await cedar.canFetch(atlas, own.hash), true);
+});
+
+test('a member that is upgraded alone names the cause first, and does not recover', { skip }, async (t) => {
+  const options = { program: outdatedProgram(t), discovery: ['exchange'] };
+  const nodes = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => startNode(t, { name, ...options })));
+  const [atlas, , cedar] = nodes;
+  await formCluster(nodes);
+  await untilVoters(nodes, 3);
+  await atlas.stopAndRestart({ program: process.env.FIRND, samePort: true });
+  await untilRefused(atlas, cedar);
+
+  const { verdict } = await until('the majority is missed', async () => {
+    const all = await atlas.api('GET', '/findings');
+    return all.items.some(({ code }) => code === 'no_majority') && all;
+  });
+  assert.equal(verdict.problems[0].code, 'members_outdated');
+  assert.match((await atlas.cli(['kv', 'set', 'k', 'v'])).err, /cedar, which is refused until it is upgraded/);
+  await assert.rejects(atlas.api('POST', '/cluster/recover'), /409.*may have newer keys, but is refused/);
 });
 
 test('an outdated node does not become a member by cluster.secret', { skip }, async (t) => {
@@ -82,7 +101,7 @@ test('a consumer that is upgraded first in a cluster at a lower level says what 
   const hazel = await startNode(t, { name: 'hazel' });
   await formCluster([atlas]);
   await hazel.quiet('cluster', 'join', await atlas.quiet('cluster', 'invite', '--consumer'));
-  assert.match((await hazel.cli(['status'])).out, /no permanent full member has been upgraded/);
+  assert.match((await hazel.cli(['status'])).out, /no permanent full member has been upgraded: atlas/);
 
   const birch = await startNode(t, { name: 'birch' });
   await birch.quiet('cluster', 'join', await atlas.quiet('cluster', 'invite'));

@@ -84,8 +84,8 @@ TEST(doc_line, escapes_become_what_they_stand_for)
 
 TEST(doc_line, what_is_wrong_is_told)
 {
-    check_refused("", "the line must be a JSON object");
-    check_refused("[]", "the line must be a JSON object");
+    check_refused("", "the line must be a JSON object in UTF-8");
+    check_refused("[]", "the line must be a JSON object in UTF-8");
     check_refused("{}", "a quoted string is required");
     check_refused("{\"key\":1}", "a quoted string is required");
     check_refused("{\"key\"}", "a colon is missing");
