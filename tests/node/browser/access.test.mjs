@@ -36,6 +36,8 @@ test('audit lines become sentences with names', () => {
     [anna('redeemLoginLink', 'session/owner'), 'anna logged in with a login link'],
     [anna('putKey', 'cluster/kv/app/$&'), 'anna set the key app/$&'],
     [anna('putDocValue', 'docs/notes/entries/a/b'), 'anna set the key a/b in notes'],
+    [anna('putDocValue', 'docs/notes/entries/w7wvw7YgPyMl?enc=base64url'), 'anna set the key ü/ö ?#% in notes'],
+    [anna('putDocValue', 'docs/notes/entries/!?enc=base64url', { status: 400 }), 'anna tried to set the key ! in notes'],
     [anna('startDrain', `cluster/members/${node}/drain`), 'anna drained birch'],
     [anna('addToken', 'tokens', { status: 403 }), 'anna tried to create a token'],
     [anna('listUsers', 'users', { status: 403 }), 'anna tried to read the users'],

@@ -1,5 +1,7 @@
 // Turns a line of the audit log into a sentence.
 
+import { fromBase64, keyText } from './documents.js';
+
 /**
  * Phrases by action. "$" is the object of the action. Actions that are not listed get a phrase
  * from their name, such as "verify blob".
@@ -153,6 +155,15 @@ function actorOf({ by, name, address = '', action, object }, nameOf) {
     'An unknown client';
 }
 
+/** A refused request may have any text in place of the key. @type {(encoded: string) => string} */
+function decodeKey(encoded) {
+  try {
+    return keyText({ key: new TextDecoder().decode(fromBase64(encoded)) });
+  } catch {
+    return encoded;
+  }
+}
+
 /** @type {(line: Rest.AuditLine, nameOf: NameOf) => string} */
 function objectOf({ object, target = '', action = '' }, nameOf) {
   // The node has decoded the target, so a name may contain "?" and "&".
@@ -167,7 +178,7 @@ function objectOf({ object, target = '', action = '' }, nameOf) {
   if (/Credential/.test(action)) return 'a token or invitation';
   if (/Image/.test(action)) return rest.split('/', 2).join(':');
   if (/(Key|Tag|Token)$/.test(action)) return rest;
-  return `${key ? `${key} in ` : ''}${/^[0-9a-f]{64}$/.test(id) ? nameOf(id) : id}`;
+  return `${key ? `${/[?&]enc=base64url\b/.test(target) ? decodeKey(key) : key} in ` : ''}${/^[0-9a-f]{64}$/.test(id) ? nameOf(id) : id}`;
 }
 
 /** "anna revoked the token ci" @type {(line: Rest.AuditLine, nameOf: NameOf) => string} */
