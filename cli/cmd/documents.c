@@ -234,48 +234,6 @@ void doc_key_put(FILE *f, const json_t *v)
 
 /* ---- responses ---- */
 
-#define KEY_LIST_SIZE 200 /* maximum bytes of keys in a message */
-
-/* "a/b, a/c and more" */
-static void report_longer_keys(const json_t *keys, struct errmsg *em)
-{
-    char list[KEY_LIST_SIZE] = "";
-    struct buf key, text;
-    size_t i, used = 0;
-    const json_t *v;
-
-    buf_init(&key, DOC_KEY_MAX);
-    buf_init(&text, 5 * DOC_KEY_MAX);
-    json_array_foreach(keys, i, v)
-    {
-        if (doc_key_read(v, &key) != ERR_OK ||
-            doc_key_text((struct slice){key.ptr, key.len}, &text) != ERR_OK ||
-            used + text.len + 2 > sizeof list)
-            break;
-        used += (size_t)snprintf(list + used, sizeof list - used, "%s%s",
-                                 i > 0 ? ", " : "", (const char *)text.ptr);
-    }
-    err_set(em,
-            "this would delete the longer keys that begin with this key: %s%s\n"
-            "Use --prefix to delete them.",
-            list, i < json_array_size(keys) ? " and more" : "");
-    buf_clear(&key);
-    buf_clear(&text);
-}
-
-enum err doc_problem(const struct http_reply *r, struct errmsg *em)
-{
-    enum err e = api_problem(r, em);
-    json_auto_t *doc = NULL;
-
-    if (e != ERR_CONFLICT)
-        return e;
-    doc = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
-    if (json_array_size(json_object_get(doc, "keys")) > 0)
-        report_longer_keys(json_object_get(doc, "keys"), em);
-    return e;
-}
-
 static enum err print_document(const struct cli *c, const json_t *doc)
 {
     const char *name = api_str(doc, "name");
@@ -1053,7 +1011,7 @@ enum err doc_value_read(struct cli *c, const struct doc_value *v,
     rq.path = path_text(&p);
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
-        e = doc_problem(&reply, em);
+        e = api_problem(&reply, em);
     return e;
 }
 
@@ -1221,7 +1179,7 @@ static enum err put_value(struct cli *c, const char *value, const char *path,
     else
         e = put_typed(c, value, path, &reply, em);
     if (e == ERR_OK)
-        e = doc_problem(&reply, em);
+        e = api_problem(&reply, em);
     if (e == ERR_OK && c->json)
         e = api_parse(&reply, &v, em);
     if (e == ERR_OK && c->json)
@@ -1258,7 +1216,7 @@ static enum err send_delete(struct cli *c, const char *path, struct errmsg *em)
     enum err e = http_send(c->http, &rq, &reply, em);
 
     if (e == ERR_OK)
-        e = doc_problem(&reply, em);
+        e = api_problem(&reply, em);
     return e;
 }
 

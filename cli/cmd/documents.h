@@ -48,11 +48,6 @@ void doc_key_put(FILE *f, const json_t *v);
 /* Warn that an empty prefix deletes all keys of `doc`, even with --quiet. */
 void doc_warn_empty_prefix(const char *doc);
 
-/* ---- responses ---- */
-
-/* Like api_problem(), but a conflict lists the keys that would be deleted. */
-ERR_RESULT enum err doc_problem(const struct http_reply *r, struct errmsg *em);
-
 /* ---- streaming a value ---- */
 
 struct doc_value {
@@ -70,6 +65,6 @@ struct doc_value {
 ERR_RESULT enum err doc_value_options(const struct opts *o,
                                       struct doc_value *out, struct errmsg *em);
 
-/* Errors are those of http_send() and doc_problem(). */
+/* Errors are those of http_send() and api_problem(). */
 ERR_RESULT enum err doc_value_read(struct cli *c, const struct doc_value *v,
                                    struct errmsg *em);

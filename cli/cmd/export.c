@@ -988,7 +988,7 @@ static enum err put_value(struct import_job *l, struct errmsg *em)
     rq.path = path_text(&p);
     e = http_send(l->c->http, &rq, &reply, em);
     if (e == ERR_OK)
-        e = doc_problem(&reply, em);
+        e = api_problem(&reply, em);
     return e;
 }
 

@@ -71,10 +71,10 @@ test('commands and options', () => none(commandProblems(was().commands, today.co
 test('output and exit codes', () => none(outputProblems(was().outputs, today.outputs)));
 
 test('settings', async () => {
-  const { settings: before } = was();
-  assert.deepEqual(settingProblems(before, today.settings), REMOVED.settings.map((name) => `the setting ${name} is gone`));
-  for (const name of REMOVED.settings) delete before[name];
-  none(await refusedSettings(before));
+  const { settings } = was();
+  assert.deepEqual(settingProblems(settings, today.settings), REMOVED.settings.map((name) => `the setting ${name} is gone`));
+  for (const name of REMOVED.settings) delete settings[name];
+  none(await refusedSettings(settings));
 });
 
 test('metrics', async (t) => {

@@ -82,7 +82,7 @@ test('a full key store of 0.2.0 is complete, and gains the reserve', (t) => scop
   const stored = releasedData('0.2.0');
   assert.ok(readdirSync(join(top, 'a/raft')).some((name) => name.startsWith('snapshot')));
   const nodes = await Promise.all([...'abc'].map((name) => startMember(scope, top, name, stored)));
-  const [a, b, c] = nodes;
+  const [, b, c] = nodes;
   const untilComplete = (node, query) => until('the node has the last key',
     async () => (await callKey(node, 'GET', stored.full.last_key, { query })).status === 200, BULK_MS);
   for (const node of nodes) {

@@ -75,7 +75,7 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
     for (const name of [...pageNames, 'transfers/done',
       ...['tokens', 'invitations', 'shares', 'audit'].map((tab) => `access/${tab}`)]) await view(name);
     for (const blob of blobs) await viewFile(blob.hash);
-    for (const node of nodes) await view(`machines/${node.id}`, `.drawer [data-id="${node.id}"]`);
+    for (const node of nodes) await view(`nodes/${node.id}`, `.drawer [data-id="${node.id}"]`);
     for (const doc of docs) await view(`docs/${doc.id}`);
     await page.goto(a.url(`/?node=${b.id}`));
     pending.clear();

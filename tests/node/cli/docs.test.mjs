@@ -105,22 +105,6 @@ test('ls: documents, keys, a prefix; for people and for scripts', async (t) => {
   assert.equal(none.code, code.notFound);
 });
 
-test('what would take other keys along is refused and says which', async (t) => {
-  const doc = notes();
-  for (let i = 0; i < 30; i++) doc.put(`a/${i}${evil}`, 'x');
-  const fake = await node(t, doc.put('a', 'y'));
-  for (const args of [['rm', 'notes', 'a'], ['set', 'notes', 'a', 'z']]) {
-    const got = await fake.run(...args);
-    assert.equal(got.code, code.failed);
-    assert.match(got.err,
-      /this would delete the longer keys that begin with this key: a\/0\\x1B.*, a\/1\\x1B.* and more\n +Use --prefix to delete them/);
-    assert.doesNotMatch(got.err, /\u001b/);
-  }
-  assert.equal(doc.entries.size, 31);
-  assert.equal((await fake.run('rm', 'notes', 'a', '--prefix')).code, code.ok);
-  assert.equal(doc.entries.size, 0);
-});
-
 test('an empty variable does not cost a document', async (t) => {
   const docs = [notes().put('k', 'v')];
   const fake = await fakeNode(t, { other: docsRoutes(docs) });
@@ -204,7 +188,7 @@ test('import takes what others write, and tells bad lines by their number', asyn
     '{"key":"a"}',
     '{"key":"b","value":"\\x"}',
     'nonsense',
-    '{"key":"p","value":"takes p/1 along"}',
+    '{"key":"refused","value":"by the node"}',
     JSON.stringify({ key: 'long', value: long }),
     '{"key":"old","delete":true}',
     `{"value":"${'x'.repeat(20_000)}","key":"late"}`,

@@ -26,6 +26,7 @@ const healthyNode = {
   http: '127.0.0.1:8420', http_listening: ['127.0.0.1:8420'], http_not_bound: [],
   data_dir: '/nowhere/firn', uptime_s: 60, started: ago(60),
   ticket: 'node', endpoint_ticket: 'endpoint',
+  cluster: { state: 'none', name: null }, relay_candidates: [], http_protected: true,
 };
 const passed = { code: 'ok', severity: 'ok', check: 'disk', text: 'enough is free', cli_remedy: null };
 const finding = (severity, values) =>

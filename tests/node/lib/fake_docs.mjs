@@ -132,10 +132,18 @@ async function lines(doc, request) {
     const at = keyOf(v).toString('latin1');
     const value = v.delete ? null
       : v.value === undefined ? Buffer.from(v.value_b64, 'base64url') : Buffer.from(v.value);
+    if (at === 'refused') {
+      answer.failed++;
+      answer.errors.push({ line: answer.lines, code: 'invalid_request', detail: 'the node refuses this line' });
+      continue;
+    }
     write(doc, at, value, v.prefix);
     answer[v.delete ? 'deleted' : 'written']++;
   }
-  return { json: answer };
+  if (!answer.failed) return { json: answer };
+  const refusal = problem(422, 'doc_lines_failed', 'some lines could not be written');
+  Object.assign(refusal.json, answer);
+  return refusal;
 }
 
 function listen(doc, request, response) {
