@@ -235,9 +235,11 @@ test('a backup warns of writes that are only in the Raft log, and its remedies k
 
   const copy = await restored(t, node.dir);
   await recover(copy);
-  assert.doesNotMatch((await copy.succeed(['backup', dir])).err, /may lack/);
+  // The first backup is dated after the copy's state, so a backup would refuse to overwrite it.
+  const complete = join(tempDir(t), 'backup');
+  assert.doesNotMatch((await copy.succeed(['backup', complete])).err, /may lack/);
   await copy.stop();
-  await recover(await restored(t, dir));
+  await recover(await restored(t, complete));
 });
 
 test('a backup names a damaged file that it copies, until the file is repaired', { skip: lacking('sqlite3') }, async (t) => {
