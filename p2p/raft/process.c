@@ -1301,9 +1301,9 @@ static bool has_unsaved_writes(struct raft_process *proc)
     return process_read_revision(path) < kv_revision(proc->kv);
 }
 
-static void dump_now(struct raft_process *proc, bool is_forced)
+static void dump_now(struct raft_process *proc)
 {
-    if (!prepare_dump(proc, is_forced))
+    if (!prepare_dump(proc, false))
         return;
     write_dump(&proc->dump_work);
     on_dumped(&proc->dump_work);
@@ -1317,7 +1317,7 @@ static void dump_before_exit(struct raft_process *proc)
 
     while (is_disk_behind(proc) && clock_mono_ms() < until_ms)
         loop_run_once(proc->loop, PROCESS_TIMER_MS);
-    dump_now(proc, false);
+    dump_now(proc);
     mark_unsaved(proc, has_unsaved_writes(proc));
 }
 
