@@ -21,7 +21,7 @@ size_t base64_format(const void *bytes, size_t len, char *out)
 /* libsodium reads one alphabet at a time, and version 1.0.18 reads every byte above 127 as "_". */
 static char url_letter(char c)
 {
-    return c == '+' ? '-' : c == '/' ? '_' : (uint8_t)c > 127 ? '?' : c;
+    return (char)(c == '+' ? '-' : c == '/' ? '_' : (uint8_t)c > 127 ? '?' : c);
 }
 
 enum err base64_parse(const char *text, size_t len, uint8_t *out,

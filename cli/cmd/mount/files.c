@@ -29,7 +29,7 @@ struct fs_file {
     struct fs_inode inode; /* a copy, because the mark can outlive the inode */
     uint64_t client;       /* identifies the mark */
     unsigned running;      /* see struct fs_request */
-    bool is_direct; /* opened with O_DIRECT */
+    bool is_direct;        /* opened with O_DIRECT */
 
     /* The verified zeros within `window`, as the node reported them at `zeros_ms`. */
     struct ranges zeros;
