@@ -71,10 +71,10 @@ test('commands and options', () => none(commandProblems(was().commands, today.co
 test('output and exit codes', () => none(outputProblems(was().outputs, today.outputs)));
 
 test('settings', async () => {
-  const { settings } = was();
-  assert.deepEqual(settingProblems(settings, today.settings), REMOVED.settings.map((name) => `the setting ${name} is gone`));
-  for (const name of REMOVED.settings) delete settings[name];
-  none(await refusedSettings(settings));
+  const released = was().settings;
+  assert.deepEqual(settingProblems(released, today.settings), REMOVED.settings.map((name) => `the setting ${name} is gone`));
+  for (const name of REMOVED.settings) delete released[name];
+  none(await refusedSettings(released));
 });
 
 test('metrics', async (t) => {
