@@ -17,7 +17,7 @@ import { LATEST, releasedFile } from './lib/released.mjs';
 import { Scope, tempDir } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
 
-/** What this version removes on purpose. The changelog or the upgrade guide must name each of them. */
+/** This version removes these names on purpose. The changelog or the upgrade guide must name each of them. */
 const REMOVED = {
   settings: ['cluster.max_feature_level'],
   // Problem codes and other values of responses, which can no longer occur.

@@ -344,8 +344,8 @@ def addresses_bytes(f: Fields) -> bytes:
             list_bytes(f["addresses"], address))
 
 
-# What follows the links: room, site, two levels, used, services, and six
-# figures of the cache.
+# These fields follow the links: room, site, two levels, used, services, and
+# six figures of the cache.
 FIGURES = bytes([0, 0, 6, 6, 0, 0]) + bytes(6)
 
 
