@@ -8,7 +8,7 @@ import { before, test } from 'node:test';
 
 import { admit, formCluster, keysOf, startNode, startNodes, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
-import { callKey, leaderOf, raftProcess } from '../lib/kv.mjs';
+import { callKey, leaderOf, raftProcess, untilSaved } from '../lib/kv.mjs';
 import { isStopped } from '../lib/proc.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { clusterId, newPublisher } from '../lib/signing.mjs';
@@ -135,7 +135,7 @@ before(async () => {
   await release('1');
   // A backup has only the saved keys.
   await write('saved', 'other');
-  await until('the keys are saved', () => members.every(({ dir }) => readFileSync(join(dir, 'raft/state')).includes('saved')));
+  for (const member of members) await untilSaved(member, 'saved');
   snapshots = await takeSnapshots(members);
 });
 

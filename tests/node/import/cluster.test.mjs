@@ -12,7 +12,7 @@ import {
   LISTED, noNginx, startImport, startNginx, sum, untilEnded, untilPhase, untilTransfer, xz,
 } from '../lib/imports.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { leaderOf } from '../lib/kv.mjs';
+import { leaderOf, untilSaved } from '../lib/kv.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -157,9 +157,8 @@ test('a member reads an imported version, and learns no credentials', { skip: no
   assert.equal(String(await other.api('GET', '/images/disk/1/disk')), 'a disk');
 
   // The API hides the record of the import, so the test reads the member's saved keys.
-  const keys = await until('the result is recorded', () => {
-    const saved = readFileSync(join(other.dir, 'raft/state'), 'latin1');
-    return /firn\/imports\//.test(saved) && saved.includes(hash) && saved;
-  });
+  await untilSaved(other, hash);
+  const keys = readFileSync(join(other.dir, 'raft/state'), 'latin1');
+  assert.match(keys, /firn\/imports\//);
   assert.doesNotMatch(keys, /hunter2/);
 });

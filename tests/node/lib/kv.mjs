@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -68,7 +68,7 @@ export async function untilLocal(node, key) {
  * has only these keys. */
 export function untilSaved(node, text) {
   const path = join(node.dir, 'raft/state');
-  return until(`the node has saved "${text}"`, () => existsSync(path) && readFileSync(path).includes(text));
+  return until(`the node has saved "${text}"`, () => readFileSync(path).includes(text));
 }
 
 export async function leaderOf(nodes) {

@@ -7,10 +7,12 @@ import { isDeepStrictEqual } from 'node:util';
 export const STEP_MS = Number(process.env.STEP_MS ?? 45_000);
 const POLL_MAX_MS = STEP_MS / 450; // faster polling would starve the nodes of an emulated machine
 
+const isAbsence = (error) => error.isAbsence || (error.code === 'ENOENT' && !error.syscall?.startsWith('spawn'));
+
 /** Poll `check` until it gives something true, and give that.
  * `what` completes the sentence "waited in vain until ...".
- * A GET in `check` may fail with 404 until `check` has first returned: a node can lack what
- * another node has acknowledged, but must not lose it again. */
+ * Until `check` has first returned, a GET may fail with 404, and a file may be missing: a node can
+ * lack what another node has acknowledged, or save it later, but must not lose it again. */
 export async function until(what, check, ms = STEP_MS) {
   const deadline = performance.now() + ms;
   let hasReturned = false;
@@ -20,7 +22,7 @@ export async function until(what, check, ms = STEP_MS) {
       if (value) return value;
       hasReturned = true;
     } catch (error) {
-      if (!error.isAbsence || hasReturned || performance.now() > deadline) throw error;
+      if (!isAbsence(error) || hasReturned || performance.now() > deadline) throw error;
     }
     if (performance.now() > deadline) {
       throw new Error(`waited in vain for ${ms} ms until ${what}`);
