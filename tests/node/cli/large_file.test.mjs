@@ -176,10 +176,11 @@ test('get writes the output while the blob arrives', async (t) => {
   /** Start a slow download, and wait until a part of its data is in the output. */
   async function begin(node, cwd, ...args) {
     const child = node.spawn(['get', '--max-rate', '100kB/s', ...args], { cwd });
-    const [transfer] = await until('the output has data', async () => {
+    const transfer = await until('the output has data', async () => {
       const { items } = await node.api('GET', '/transfers?state=running');
       const isWritten = readdirSync(cwd).some((name) => allocated(join(cwd, name)) > 0);
-      return isWritten && items.length > 0 && items;
+      // For a sent file, short transfers of the hash list and the names come first.
+      return isWritten && items.find((it) => it.bytes_done > MiB);
     });
     const hurry = () => node.api('PATCH', `/transfers/${transfer.id}`, { json: { max_bps: 0 } });
     return { child, hurry };
