@@ -2,6 +2,7 @@
 // commands with options, output and exit codes, and settings.
 
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -77,6 +78,12 @@ export async function outputs(node, other, dir) {
     return json.code === 0 && json.out.startsWith('{') ? lines(json.out)[0] : {};
   };
 
+  // The fields of a list's items can be read only while the list has one.
+  const runUntilFilled = (name, args, ...lists) => until(`firn ${name} shows ${lists.join(' and ')}`, async () => {
+    const output = await run(name, args);
+    return lists.every((list) => output[list]?.length > 0);
+  });
+
   await run('node', ['node']);
   const { hash } = await run('add', ['add', file, '--tag', 'one']);
   const far = await other.addBytes(Buffer.alloc(50_000, 'far'));
@@ -90,13 +97,15 @@ export async function outputs(node, other, dir) {
   await run('get TICKET', ['get', await other.ticket(far.hash)]);
   await run('transfers', ['transfers']);
   await run('peers', ['peers']);
-  await run('peer', ['peer', other.id]);
-  await run('ping', ['ping', other.id, '-c', '1']);
+  await runUntilFilled('peer', ['peer', other.id], 'samples');
+  await run('ping', ['ping', other.id, '-c', '1', '--timeout', '40']);
   await run('providers', ['providers', far.hash]);
   await run('discovery', ['discovery']);
-  await until('the link to the other node is shown', async () =>
-    (await node.api('GET', '/topology')).links.length > 0);
-  await run('topology', ['topology']);
+  // A flow ends a few seconds after its transfer.
+  const slow = await node.startTransfer(
+    { hash: (await other.addBytes(randomBytes(8 << 20))).hash, peers: [other.peer], max_bps: 100_000 });
+  await runUntilFilled('topology', ['topology'], 'links', 'flows');
+  await node.api('DELETE', `/transfers/${slow.id}`);
   await run('limits', ['limits', '--upload', '10MB/s']);
   await run('schedule', ['schedule', '08:00-18:00', '--upload', '1MB/s']);
   await run('version', ['version']);
