@@ -17,6 +17,9 @@
 /* A dial without a result ends this long after its longest time. */
 #define DIAL_MARGIN_MS 1000
 
+/* An older dial retransmits too seldom to reach a peer that has just started. */
+#define RECENT_DIAL_MS 1000
+
 /* After SLOW_FAILURES failures in a row the waits are SLOW_FACTOR times as
  * long: the peer was away for minutes, and will connect when it is back. */
 #define SLOW_FAILURES 60
@@ -386,6 +389,7 @@ static void dial_peer(struct core *c, struct core_peer *cp)
     list_push_back(&c->dialling, &cp->dial);
     c->dialling_len++;
     cp->is_dialling = true;
+    cp->dial_began_ms = c->now;
     cp->is_redial = false;
     cp->is_refused = false;
     cp->p.next_dial_ms = 0;
@@ -427,6 +431,36 @@ void core_cancel_dial(struct core *c, struct core_peer *cp)
         return;
     core_act(c, CORE_DO_CANCEL, &cp->p.id);
     core_end_dial(c, cp);
+}
+
+/* The displaced peer has not failed, and is dialled again in its turn. */
+static bool displace_automatic_dial(struct core *c)
+{
+    LIST_FOREACH (it, tmp, &c->dialling) {
+        struct core_peer *cp = LIST_ENTRY(it, struct core_peer, dial);
+
+        if (cp->is_asked)
+            continue;
+        core_cancel_dial(c, cp);
+        core_update_state(c, cp);
+        return true;
+    }
+    return false;
+}
+
+void core_dial_requested(struct core *c, struct core_peer *cp)
+{
+    assert(cp->is_asked);
+    if (cp->is_dialling) {
+        if (!cp->is_redial && c->now - cp->dial_began_ms < RECENT_DIAL_MS)
+            return;
+        core_cancel_dial(c, cp);
+        core_plan_dial(c, cp);
+    }
+    if (list_is_linked(&cp->dial) &&
+        (c->dialling_len < PEERS_MAX_DIALS || displace_automatic_dial(c)))
+        dial_peer(c, cp);
+    core_update_state(c, cp);
 }
 
 /* ---- failures -----------------------------------------------------------*/

@@ -117,7 +117,7 @@ struct core_peer {
                          whose HELLO is on its way */
     enum peer_parting parting;
     uint64_t vanished_ms; /* see core_has_vanished(); 0: it has not */
-    uint64_t dial_end_ms;
+    uint64_t dial_began_ms, dial_end_ms;
     struct core_reach reach;
     uint64_t connected_ms, lost_ms, resolve_ms, unwanted_ms, reputation_ms;
     uint64_t tokens, tokens_ms; /* frames it may send, in thousandths */
@@ -348,6 +348,9 @@ void core_dial_due(struct core *c);
 /* A dial has ended; or cancel it, if there is one. */
 void core_end_dial(struct core *c, struct core_peer *cp);
 void core_cancel_dial(struct core *c, struct core_peer *cp);
+/* An operator's request times out after the time of one dial, so it cannot wait for an earlier dial to
+ * this peer, or for those to other peers. core_plan_dial() must precede it. */
+void core_dial_requested(struct core *c, struct core_peer *cp);
 /* CORE_DIAL_FAILED. */
 void core_on_dial_failed(struct core *c, const struct core_event *e);
 /* End the dials that got no result in time. */

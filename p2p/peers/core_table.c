@@ -351,6 +351,8 @@ void core_on_want(struct core *c, const struct core_event *e)
     if ((cp->p.is_inbound_only || cp->p.addrs_len == 0) && cp->is_asked &&
         !cp->is_dialling)
         core_act(c, CORE_DO_RESOLVE, &cp->p.id);
+    if (cp->is_asked)
+        core_dial_requested(c, cp);
 }
 
 /* ---- operators and reputation -------------------------------------------*/

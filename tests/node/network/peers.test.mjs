@@ -119,6 +119,21 @@ test('what is in the way of a connection is reported', async (t) => {
   assert.match(banned.detail, /banned/);
 });
 
+test('a request to connect does not wait for a dial to a former address, or to other peers', async (t) => {
+  const [moved, added, ...dead] = await named(t, ['moved', 'added', ...'abcdefg']);
+  await Promise.all(dead.map((node) => node.stop()));
+  const silent = await silentPort(t);
+  const pending = [...dead, moved].map(({ id }) => `${id}@127.0.0.1:${silent}`);
+  const isFull = async (node) => (await node.api('GET', '/peers?state=connecting')).items.length === pending.length;
+  for (const other of [moved, added]) {
+    // These eight dials are all that may run at once, and they outlast the request.
+    const node = await Firnd.start(t, { args: [`--discovery.static=${pending}`, '--peers.connect_timeout=10m'] });
+    await until('the dials have begun', () => isFull(node));
+    await node.api('POST', '/peers', { json: { address: other.peer, timeout_s: 30 } });
+    assert.ok(await isConnected(node, other));
+  }
+});
+
 test('a thousand pings come back in order', async (t) => {
   const [a, b] = await named(t, ['alpha', 'beta']);
   await connect(a, b);

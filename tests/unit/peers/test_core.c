@@ -160,6 +160,83 @@ TEST(core, so_many_dials_at_a_time_and_the_next_when_one_ends)
     rig_clear(&r);
 }
 
+TEST(core, a_request_replaces_a_dial_that_lacks_its_address)
+{
+    struct rig r;
+    struct node_addr node;
+    const struct core_action *a;
+
+    rig_init(&r);
+    rig_start(&r);
+    rig_seen(&r, HIGHER);
+    node_addr_init(&node, &r.peer[HIGHER].id);
+    CHECK_OK(node_addr_add(&node, &r.addr[3]));
+    rig_step(&r, (struct core_event){.kind = CORE_WANT,
+                                     .node = &node,
+                                     .source = PEER_SOURCE_MANUAL});
+    a = rig_about(&r, HIGHER, CORE_DO_DIAL);
+    CHECK(a != NULL && a->addrs_len == 2);
+    CHECK(rig_about(&r, HIGHER, CORE_DO_CANCEL) != NULL);
+    CHECK(rig_about(&r, HIGHER, CORE_DO_CANCEL) < a);
+    CHECK_EQ_U64(rig_state(&r, HIGHER), PEER_CONNECTING);
+    CHECK_EQ_U64(rig_peer(&r, HIGHER)->failures, 0);
+    rig_clear(&r);
+}
+
+TEST(core, a_request_shares_a_recent_dial_and_replaces_an_old_one)
+{
+    struct rig r;
+
+    rig_init(&r);
+    rig_start(&r);
+    rig_seen(&r, HIGHER);
+    rig_tick(&r, 500);
+    rig_seen_from(&r, HIGHER, CORE_WANT, PEER_SOURCE_MANUAL);
+    CHECK_EQ_U64(rig_count(&r, CORE_DO_CANCEL), 0);
+    CHECK_EQ_U64(rig_count(&r, CORE_DO_DIAL), 0);
+    rig_tick(&r, 4000);
+    rig_seen_from(&r, HIGHER, CORE_WANT, PEER_SOURCE_MANUAL);
+    CHECK(rig_about(&r, HIGHER, CORE_DO_CANCEL) != NULL);
+    CHECK(rig_about(&r, HIGHER, CORE_DO_DIAL) != NULL);
+    rig_tick(&r, 4000);
+    CHECK_EQ_U64(rig_state(&r, HIGHER), PEER_CONNECTING);
+    rig_clear(&r);
+}
+
+TEST(core, a_request_takes_the_place_of_the_oldest_automatic_dial)
+{
+    struct rig r;
+
+    rig_init(&r);
+    rig_start(&r);
+    rig_seen_from(&r, 0, CORE_WANT, PEER_SOURCE_MANUAL);
+    for (size_t i = 1; i < PEERS_MAX_DIALS; i++)
+        rig_seen(&r, i);
+    rig_seen_from(&r, HIGHER, CORE_WANT, PEER_SOURCE_MANUAL);
+    CHECK(rig_about(&r, HIGHER, CORE_DO_DIAL) != NULL);
+    CHECK(rig_about(&r, 1, CORE_DO_CANCEL) != NULL);
+    CHECK_EQ_U64(rig_count(&r, CORE_DO_CANCEL), 1);
+    CHECK_EQ_U64(rig_state(&r, 1), PEER_DISCONNECTED);
+    rig_up(&r, HIGHER, 1, true, true);
+    CHECK(rig_about(&r, 1, CORE_DO_DIAL) != NULL);
+    rig_clear(&r);
+}
+
+TEST(core, a_request_does_not_take_the_place_of_another_request)
+{
+    struct rig r;
+
+    rig_init(&r);
+    rig_start(&r);
+    for (size_t i = 0; i <= PEERS_MAX_DIALS; i++)
+        rig_seen_from(&r, i, CORE_WANT, PEER_SOURCE_MANUAL);
+    CHECK_EQ_U64(rig_count(&r, CORE_DO_CANCEL), 0);
+    CHECK_EQ_U64(rig_count(&r, CORE_DO_DIAL), 0);
+    rig_fail(&r, 0, ERR_TIMEOUT);
+    CHECK(rig_about(&r, PEERS_MAX_DIALS, CORE_DO_DIAL) != NULL);
+    rig_clear(&r);
+}
+
 TEST(core, a_dial_that_nobody_ends_is_given_up)
 {
     struct rig r;
