@@ -127,7 +127,8 @@ test('a request to connect does not wait for a dial to a former address, or to o
   const isFull = async (node) => (await node.api('GET', '/peers?state=connecting')).items.length === pending.length;
   for (const other of [moved, added]) {
     // These eight dials are all that may run at once, and they outlast the request.
-    const node = await Firnd.start(t, { args: [`--discovery.static=${pending}`, '--peers.connect_timeout=10m'] });
+    const node = await Firnd.start(t,
+      { args: [`--discovery.static=${pending}`, '--peers.connect_timeout=10m', '--p2p.handshake_timeout=10m'] });
     await until('the dials have begun', () => isFull(node));
     await node.api('POST', '/peers', { json: { address: other.peer, timeout_s: 30 } });
     assert.ok(await isConnected(node, other));
