@@ -169,11 +169,11 @@ static void fail_dial(struct dial *d, enum err status)
     deliver(d);
 }
 
-/* All get the verdict; frees the attempt. */
-static void dial_give_up(struct attempt *a)
+/* Fails all dials of the attempt, and frees it. */
+static void dial_give_up(struct attempt *a, enum err status)
 {
-    enum err status = attempt_verdict(a);
-
+    /* A callback may dial again, and must not join this attempt. */
+    list_remove(&a->node);
     while (!list_is_empty(&a->dials))
         fail_dial(LIST_ENTRY(a->dials.next, struct dial, node), status);
     attempt_free(a);
@@ -253,9 +253,7 @@ void dial_forbidden(struct conn *c)
         return;
     c->attempt = NULL;
     attempt_forbid(a, c->candidate);
-    while (!list_is_empty(&a->dials))
-        fail_dial(LIST_ENTRY(a->dials.next, struct dial, node), ERR_ACCESS);
-    attempt_free(a);
+    dial_give_up(a, ERR_ACCESS);
 }
 
 static void explain(const struct conn *c, const struct conn_end *end, char *out,
@@ -1008,7 +1006,7 @@ static void attempt_step(struct attempt *a)
     add_late_detours(a, now_ms);
     start_next(a, now_ms);
     if (is_hopeless(a) || now_ms >= a->give_up_at_ms) {
-        dial_give_up(a);
+        dial_give_up(a, attempt_verdict(a));
         return;
     }
     at_ms = dial_first_deadline(a);

@@ -301,6 +301,32 @@ TEST(dial, no_way_there_is_said_at_once)
     pair_free(p);
 }
 
+static void dial_right_address(struct conn *c, enum err status,
+                               const struct errmsg *em, void *arg)
+{
+    struct pair *p = arg;
+
+    CHECK_ERR(status, ERR_UNREACHABLE);
+    CHECK_OK(quic_dial(p->a.q, &p->b.key.id, &p->b.addr, 1, PAIR_ALPN, 5000,
+                       peer_on_dialled, &p->a, NULL));
+}
+
+TEST(dial, one_that_begins_in_the_callback_of_a_failure_is_tried)
+{
+    struct pair *p = calloc(1, sizeof(*p));
+    struct quic_config ca, cb;
+
+    pair_defaults(p, &ca, &cb);
+    peer_open_with(&p->a, &ca);
+    peer_open_with(&p->b, &cb);
+    CHECK_OK(quic_dial(p->a.q, &p->b.key.id, NULL, 0, PAIR_ALPN, 5000,
+                       dial_right_address, p, NULL));
+    RUN_UNTIL(p->loop, p->a.dials_done == 1);
+    CHECK_ERR(p->a.status, ERR_OK);
+    RUN_UNTIL(p->loop, p->b.accepted == 1);
+    pair_free(p);
+}
+
 TEST(dial, a_good_address_is_found_among_dead_ones)
 {
     struct pair *p = calloc(1, sizeof(*p));
