@@ -618,6 +618,8 @@ struct verify_op {
     struct blob *blob;
     bool is_lost;  /* its files were replaced, resized or removed */
     bool is_alone; /* no other job mends it meanwhile */
+    struct store_verified result;
+    unsigned waits; /* of store_await_rows() */
     store_verified_fn *done;
     void *arg;
 };
@@ -643,10 +645,10 @@ static struct store_verified sum_up(const struct verify_op *op)
     return v;
 }
 
-static void answer_verify(struct job *j)
+static void report_verify(struct job *j)
 {
     struct verify_op *op = to_verify(j);
-    struct store_verified v = sum_up(op);
+    struct store_verified v = op->result;
     store_verified_fn *done = op->done;
     void *arg = op->arg;
     enum err e = j->err;
@@ -654,6 +656,29 @@ static void answer_verify(struct job *j)
     blob_unref(op->blob);
     op_free(op);
     done(e, &v, arg);
+}
+
+static void await_damage_saved(struct job *j)
+{
+    if (store_await_rows(j, &to_verify(j)->waits, await_damage_saved))
+        return;
+    /* The result is also needed while writes fail. */
+    j->err = ERR_OK;
+    report_verify(j);
+}
+
+/* Damage is saved first, because a backup learns of it only from the database. */
+static void answer_verify(struct job *j)
+{
+    struct verify_op *op = to_verify(j);
+
+    op->result = sum_up(op);
+    if (j->err != ERR_OK || op->result.bad_bytes == 0) {
+        report_verify(j);
+        return;
+    }
+    blob_keep(op->blob);
+    await_damage_saved(j);
 }
 
 static void verify_mended(void *arg)

@@ -286,6 +286,37 @@ TEST(verify, damage_is_found_dropped_and_mended)
     fixture_close(&f);
 }
 
+/* A backup reads the database from another process. */
+TEST(verify, damage_is_in_the_database_before_it_is_reported)
+{
+    struct fixture f;
+    struct answer a;
+    sqlite3 *db;
+    sqlite3_stmt *notes;
+    char path[700];
+
+    fixture_open(&f);
+    snprintf(path, sizeof path, "%s/firn.db", f.dir);
+    CHECK(sqlite3_open(path, &db) == SQLITE_OK);
+    CHECK(sqlite3_prepare_v2(
+              db, "SELECT count(*) FROM meta WHERE name LIKE 'damaged:%'", -1,
+              &notes, NULL) == SQLITE_OK);
+    for (unsigned i = 1; i <= 20; i++) {
+        struct hash h = add_made(&f, 100000, i);
+
+        damage(&f, &h, ".data", 99);
+        verify(&f, &h, &a);
+        CHECK(sqlite3_step(notes) == SQLITE_ROW);
+        CHECK_EQ_U64((uint64_t)sqlite3_column_int(notes, 0), i);
+        sqlite3_reset(notes);
+        CHECK_OK(a.e);
+        CHECK_EQ_U64(a.verified.bad_bytes, 16384);
+    }
+    sqlite3_finalize(notes);
+    sqlite3_close(db);
+    fixture_close(&f);
+}
+
 TEST(verify, a_damaged_tree_is_made_anew_from_good_content)
 {
     struct fixture f;
