@@ -85,11 +85,10 @@ test('a full key store of 0.2.0 is complete, and gains the reserve', (t) => scop
   const [, b, c] = nodes;
   const untilComplete = (node, query) => until('the node has the last key',
     async () => (await callKey(node, 'GET', stored.full.last_key, { query })).status === 200, BULK_MS);
-  for (const node of nodes) {
-    await untilComplete(node, '?consistency=local');
-    assert.equal(await hashOfKeys(node), stored.full.sha256);
-  }
+  // While the leader sends the snapshot, it may be too busy for a list.
+  for (const node of nodes) await untilComplete(node, '?consistency=local');
   await untilVoters(nodes, 3);
+  for (const node of nodes) assert.equal(await hashOfKeys(node), stored.full.sha256);
   assert.deepEqual((await b.api('GET', '/cluster/settings')).items, [], 'a refused command stays refused');
 
   assert.equal((await callKey(c, 'PUT', 'more', { body: 'x'.repeat(99) })).code, 'kv_full');
@@ -97,6 +96,8 @@ test('a full key store of 0.2.0 is complete, and gains the reserve', (t) => scop
   await b.succeed(['images', 'promote', 'debian:12', 'stable']);
 
   await t.test('a recovery keeps the keys in the reserve too', async () => {
+    // The other two members are a majority, so c may not have received the setting yet.
+    await until('c has the setting', async () => (await c.api('GET', '/limits')).upload_bytes_per_s === 70 << 20);
     for (const node of nodes) await node.kill9();
     await c.restart();
     await until('the recovery starts', async () => (await c.call('POST', '/api/v1/cluster/recover')).status === 204);
