@@ -407,6 +407,15 @@ static void on_writable(struct stream *s, void *arg)
 
 static void call_member(struct forward *f);
 
+/* The connection has ended before the member received the request. It may have been older than the
+ * member's last restart. */
+static void redial(struct forward *f)
+{
+    f->has_redialled = true;
+    leave_member(f);
+    call_member(f);
+}
+
 static void on_closed(struct stream *s, enum err e, void *arg)
 {
     struct forward *f = arg;
@@ -416,10 +425,7 @@ static void on_closed(struct stream *s, enum err e, void *arg)
         end_call(f, FORWARD_REFUSED,
                  "the node refuses requests from this node");
     } else if (f->awaits_service && !f->has_redialled) {
-        /* The connection may be older than the member's last restart. */
-        f->has_redialled = true;
-        leave_member(f);
-        call_member(f);
+        redial(f);
     } else {
         end_call(f, FORWARD_UNREACHABLE, "the connection was lost");
     }
@@ -513,6 +519,8 @@ static void open_stream(struct conn_wait *w)
         conn_await_stream(f->link, w);
     else if (e == ERR_AGAIN)
         end_by_code(f, FORWARD_LIMIT);
+    else if (e == ERR_CLOSED && !f->has_redialled)
+        redial(f);
     else
         end_call(f, FORWARD_UNREACHABLE, err_text(e));
 }

@@ -510,7 +510,8 @@ test('the first call after a crash of the other node is delivered', async (t) =>
   await elm.killAndRestart({ samePort: true });
   await until('the nodes are connected again', () => elm.isConnectedTo(alder.id));
   await untilMembers(alder, elm);
-  assert.equal((await call('elm', 'POST', 'app/after')).status, 200);
+  const { status, body } = await call('elm', 'POST', 'app/after');
+  assert.equal(status, 200, JSON.stringify(body));
   assert.deepEqual(received, ['/before', '/after']);
 });
 
