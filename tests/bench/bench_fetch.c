@@ -137,6 +137,7 @@ static void node_close(struct node *n)
 {
     bool gone = false;
 
+    transfers_attach(n->transfers, NULL);
     quic_close(n->quic, on_gone, &gone);
     while (!gone)
         loop_run_once(n->loop, 100);

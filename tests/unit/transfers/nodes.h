@@ -149,6 +149,7 @@ static UNUSED void node_on_gone(void *arg)
 
 static UNUSED void node_close(struct node *n)
 {
+    transfers_attach(n->transfers, NULL);
     quic_close(n->quic, node_on_gone, &n->gone);
     RUN_UNTIL(n->world->loop, n->gone);
     transfers_free(n->transfers);

@@ -59,6 +59,7 @@ static void restart(struct node *n, node_tune_fn *tune)
     struct quic *q;
 
     transfers_leave(n->transfers);
+    transfers_attach(n->transfers, NULL);
     quic_close(n->quic, node_on_gone, &n->gone);
     RUN_UNTIL(world.loop, n->gone);
     transfers_free(n->transfers);
