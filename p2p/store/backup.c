@@ -793,6 +793,23 @@ static bool has_hash(struct backup_work *w, int dir, const char *name,
     return e == ERR_OK && hash_equal(&found, h);
 }
 
+/* The earlier pack may have been a hard link to one that the node has since removed. A read error
+ * proves nothing, and must not cost the only copy. */
+static bool has_wrong_record(struct backup_work *w, const char *pack,
+                             const struct hash *h,
+                             const struct earlier_blob *blob)
+{
+    int fd = openat(w->to_blobs, pack, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    struct hash found;
+    enum err e;
+
+    if (fd < 0)
+        return false;
+    e = pack_hash_record(fd, blob->location, (uint64_t)blob->size, &found);
+    close(fd);
+    return e == ERR_MISMATCH || (e == ERR_OK && !hash_equal(&found, h));
+}
+
 /* Does the earlier backup have a complete copy, while the node does not? A complete blob without a
  * file may have been deleted just now, which copy_until_whole() finds out. */
 static bool has_better_copy(struct backup_work *w, const struct hash *h,
@@ -817,7 +834,7 @@ static bool has_better_copy(struct backup_work *w, const struct hash *h,
         return has_file && ours.st_size == out->size && !is_linked(w, name);
     pack_name(pack_id_of(out->location), PACK_RECORDS, pack);
     return find_earlier_pack(w, pack_id_of(out->location)) > 0 &&
-           !is_linked(w, pack);
+           !is_linked(w, pack) && !has_wrong_record(w, pack, h, out);
 }
 
 /* State 1 makes a restored node verify the blob's files. A record of a pack is verified whenever

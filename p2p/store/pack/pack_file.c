@@ -348,6 +348,26 @@ bool pack_read(struct store *s, struct pack_reader *r, int64_t location,
                                     offset_of(location) + PACK_HEADER) == size;
 }
 
+enum err pack_hash_record(int fd, int64_t location, uint64_t size,
+                          struct hash *out)
+{
+    uint8_t *bytes;
+    enum err e = ERR_OK;
+
+    if (size == 0 || size > STORE_BATCH_BLOB_MAX)
+        return ERR_MISMATCH;
+    bytes = malloc(size);
+    if (bytes == NULL)
+        return ERR_NOMEM;
+    errno = 0;
+    if (read_bytes(fd, bytes, size, offset_of(location) + PACK_HEADER) == size)
+        hash_bytes(bytes, size, out);
+    else
+        e = errno != 0 ? ERR_IO : ERR_MISMATCH;
+    free(bytes);
+    return e;
+}
+
 static bool has_shared_extent(int fd)
 {
     struct fiemap *map = calloc(1, sizeof *map + sizeof map->fm_extents[0]);

@@ -98,6 +98,12 @@ ERR_RESULT enum err pack_load_record(struct store *s, int64_t location,
 ERR_RESULT enum err pack_check(struct store *s, int64_t location,
                                const struct hash *h, uint64_t size);
 
+/* Hash the content of a record in the open pack `fd`, which need not belong to a store.
+ *   ERR_MISMATCH  no record has this size, or the pack ends too early
+ *   ERR_IO, ERR_NOMEM */
+ERR_RESULT enum err pack_hash_record(int fd, int64_t location, uint64_t size,
+                                     struct hash *out);
+
 /* Keeps the latest pack open for the next read. It starts zeroed. */
 struct pack_reader {
     uint64_t id; /* 0: none is open */

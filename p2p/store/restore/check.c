@@ -21,7 +21,6 @@
 #include "store/files.h"
 #include "store/lock.h"
 #include "store/pack/pack_file.h"
-#include "store/pack/record.h"
 #include "store/restore/restore_int.h"
 #include "store/store.h"
 
@@ -235,7 +234,6 @@ struct verifier {
     struct restore_work *w;
     int blobs;
     struct file_hasher hasher;
-    uint8_t *record;   /* STORE_BATCH_BLOB_MAX bytes */
     struct buf marked; /* hashes of the damaged blobs outside packs */
 };
 
@@ -282,25 +280,19 @@ static enum err hash_file(struct verifier *v, const struct hash *h,
 static enum err hash_record(struct verifier *v, int64_t location, uint64_t size,
                             struct hash *out)
 {
-    uint64_t id = pack_id_of(location);
-    off_t at = pack_location(id, 0) - location + PACK_HEADER;
     char name[PACK_NAME_SIZE];
-    ssize_t n;
     enum err e;
     int fd;
 
-    pack_name(id, PACK_RECORDS, name);
-    e = size <= STORE_BATCH_BLOB_MAX ? open_blob_file(v, name, &fd)
-                                     : ERR_MISMATCH;
+    pack_name(pack_id_of(location), PACK_RECORDS, name);
+    e = open_blob_file(v, name, &fd);
     if (e != ERR_OK)
         return e;
-    n = pread(fd, v->record, size, at);
+    e = pack_hash_record(fd, location, size, out);
     close(fd);
-    if (n < 0)
-        return ERR_IO;
-    v->hasher.read_bytes += (uint64_t)n;
-    hash_bytes(v->record, (size_t)n, out);
-    return ERR_OK;
+    if (e == ERR_OK)
+        v->hasher.read_bytes += size;
+    return e;
 }
 
 #define COMPLETE_BLOBS                                                         \
@@ -374,12 +366,9 @@ enum err restore_check_blobs(struct restore_work *w)
 {
     struct verifier v = {.w = w,
                          .blobs = -1,
-                         .hasher = {.is_stopped = report_and_poll, .arg = &v},
-                         .record = malloc(STORE_BATCH_BLOB_MAX)};
+                         .hasher = {.is_stopped = report_and_poll, .arg = &v}};
     struct restore *r = w->r;
-    enum err e = v.record != NULL
-                     ? restore_open_folder(w->copy, "blobs", &v.blobs, w->em)
-                     : ERR_NOMEM;
+    enum err e = restore_open_folder(w->copy, "blobs", &v.blobs, w->em);
 
     buf_init(&v.marked, SIZE_MAX / 2);
     if (e == ERR_OK &&
@@ -393,7 +382,6 @@ enum err restore_check_blobs(struct restore_work *w)
         backup_db_count_blobs(w->db, &r->blobs, &r->bytes) != SQLITE_OK)
         e = db_failed(w);
     buf_clear(&v.marked);
-    free(v.record);
     if (v.blobs >= 0)
         close(v.blobs);
     return e;

@@ -592,6 +592,26 @@ test('a backup replaces its truncated copy of a pack, and does not rely on a har
   assert.deepEqual([kept, incomplete.count], [0, 3]);
 });
 
+// A hard link shares the node's damage, and looks independent once the node has removed the pack.
+test('a backup does not keep a damaged record of its earlier pack', async (t) => {
+  const node = await startNode(t);
+  const [cwd, dir] = [tempDir(t), join(tempDir(t), 'backup')];
+  mkdirSync(join(cwd, 'site'));
+  for (const name of 'abc') writeFileSync(join(cwd, 'site', name), content(name, 100_000));
+  await node.succeed(['add', 'site'], { cwd });
+  await backup(node, `${dir}.linked`);
+  execFileSync('cp', ['-a', `${dir}.linked`, dir]);
+  const packs = names(dir).filter((name) => name.endsWith('.pack'));
+
+  flipBit(join(dir, packs[0]), 50_000);
+  for (const pack of packs) writeFileSync(join(node.dir, pack), noise(statSync(join(dir, pack)).size));
+  assert.equal((await node.cli(['verify', 'site'])).code, code.mismatch);
+  const { kept, incomplete } = await backup(node, dir);
+  assert.deepEqual([kept, incomplete.count], [2, 1]);
+  await node.stop();
+  await succeed(['restore', dir, '--data-dir', join(tempDir(t), 'data')]);
+});
+
 test('a backup that breaks off leaves the one before it whole', async (t) => {
   const node = await startNode(t);
   const dir = join(tempDir(t), 'backup');
