@@ -24,6 +24,7 @@
 #include "server/node/membership.h"
 #include "server/node/node.h"
 #include "server/node/provisional.h"
+#include "server/node/value_access.h"
 #include "store/blob.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
@@ -441,7 +442,7 @@ static struct hash hash_of_doc(const struct node_id *doc)
     return id;
 }
 
-static bool has_doc_ticket(const struct node *n, const struct node_id *doc)
+bool node_shares_doc(const struct node *n, const struct node_id *doc)
 {
     struct hash id = hash_of_doc(doc);
     const struct access_ticket *t = find_ticket(&n->access, &id);
@@ -551,40 +552,6 @@ static void report_refusal(struct node *n, const struct node_id *peer,
 
 /* ---- blobs --------------------------------------------------------------*/
 
-/* Record in `blob` whether a document refers to the blob. Also record whether the peer has a ticket
- * for the blob through that document. Returns ERR_AGAIN while documents are still being indexed.
- * `was_value` is set if the blob was recently a value of such a document.
- *
- * If the access rule lets any peer sync, a peer that has named the document is treated as holding
- * the document's ticket. Otherwise a document's ticket grants access only to values that members
- * wrote, because a non-member could write an entry with the hash of any blob. */
-static enum err describe_value(struct node *n, const struct node_id *peer,
-                               const struct hash *h, struct acl_object *blob,
-                               bool *was_value)
-{
-    bool is_open = node_access_rule(n) == ACCESS_ANYONE, is_pending = false;
-    struct doc *doc;
-
-    for (size_t it = 0;
-         !blob->has_ticket && (doc = docs_next(n->docs, &it)) != NULL;) {
-        enum doc_value value;
-
-        if (!is_open && !has_doc_ticket(n, doc_get_id(doc)))
-            continue;
-        value = doc_find_value(doc, h);
-        is_pending |= value == DOC_VALUE_PENDING;
-        *was_value |= value == DOC_VALUE_DELETED && !is_open;
-        if (value == DOC_VALUE_PENDING || value == DOC_VALUE_NONE ||
-            value == DOC_VALUE_DELETED)
-            continue;
-        blob->is_value = true;
-        blob->has_ticket =
-            is_open ? value >= DOC_VALUE_OF_GUEST && doc_has_peer(doc, peer)
-                    : value == DOC_VALUE_OF_MEMBER;
-    }
-    return is_pending && !blob->has_ticket ? ERR_AGAIN : ERR_OK;
-}
-
 /* The inputs for acl_check() are collected cheapest first. Collection stops as soon as the
  * remaining inputs cannot change the verdict. Errors: ERR_ACCESS, ERR_AGAIN, ERR_CLOSED
  *
@@ -606,7 +573,7 @@ static enum err check_blob_rules(struct node *n, const struct node_id *id,
         return ERR_ACCESS;
     if (has_blob_ticket(n, h, with_children))
         return ERR_OK;
-    e = describe_value(n, id, h, &blob, &was_value);
+    e = value_access_describe(n, id, h, &blob, &was_value);
     if (e != ERR_OK)
         return e;
     /* A document value may list other blobs. The document's ticket never grants access to those
@@ -681,7 +648,8 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
         .kind = a->is_shared ? ACL_SYSTEM_DOCUMENT : ACL_DOCUMENT,
         .is_beyond_lan = a->is_beyond_lan,
         /* A peer that writes has already passed the read check on the same connection. */
-        .has_ticket = a->is_write || a->is_chosen || has_doc_ticket(n, a->doc)};
+        .has_ticket =
+            a->is_write || a->is_chosen || node_shares_doc(n, a->doc)};
 
     if (a->is_write) {
         /* The documents of the next cluster exist before its member list applies. */

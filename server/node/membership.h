@@ -232,6 +232,8 @@ ERR_RESULT enum err node_access_revoke(struct node *n, const struct hash *id);
 /* Revoke the share of a document that is about to be deleted, if there is one. The share would
  * otherwise apply again when the node joins the document again. */
 void node_access_end_doc_share(struct node *n, const struct hash *id);
+/* Does the document have a share that has not expired? */
+bool node_shares_doc(const struct node *n, const struct node_id *doc);
 
 /* Access checks for the peer protocols. Each one calls acl_check(). `arg` is the node. */
 
