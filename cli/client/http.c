@@ -792,6 +792,10 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
         (!add_header(list, "X-Firn-If-Node", h->login.member.id) ||
          (rq->read != NULL && !add_header(list, "Expect", "100-continue"))))
         return ERR_NOMEM;
+    /* The file `owner` may be left from another node that had this address. */
+    if (h->found.is_owner && strcmp(h->login.token, h->found.token) == 0 &&
+        !add_header(list, "X-Firn-Login", "optional"))
+        return ERR_NOMEM;
     if (h->login.token[0] != '\0') {
         curl_easy_setopt(h->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
         curl_easy_setopt(h->curl, CURLOPT_XOAUTH2_BEARER, h->login.token);

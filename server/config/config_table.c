@@ -87,8 +87,9 @@ const struct setting config_settings[] = {
          "and do not require a login until a password is set. If false, these "
          "addresses require both TLS and a login"),
     BOOL("http.local_trust", http_local_trust, "false",
-         "allow access to the loopback addresses in http.listen without a "
-         "login, even if a password is set. If a proxy runs on the same "
+         "give every local account access to the loopback addresses in "
+         "http.listen without a login, even if a password is set. If a proxy "
+         "runs on the same "
          "machine, all of its clients also get this access"),
     BOOL("http.cluster_logins", http_cluster_logins, "true",
          "accept the users and tokens of the cluster, and its remote access. "

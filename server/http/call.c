@@ -58,7 +58,8 @@ int call_socket(const struct call *c)
 
 bool call_has_login(const struct call *c)
 {
-    return c->caller.kind != CALLER_HERE && c->caller.kind != CALLER_NOBODY;
+    return c->caller.kind != CALLER_HERE && c->caller.kind != CALLER_ACCOUNT &&
+           c->caller.kind != CALLER_NOBODY;
 }
 
 /* ---- running a job ------------------------------------------------------*/

@@ -19,14 +19,15 @@ struct call;
 
 struct caller {
     enum {
-        CALLER_HERE,    /* any client of an address that needs no login */
+        CALLER_HERE,    /* needs no login, and has presented none */
         CALLER_OWNER,   /* has the owner token, or uses the Unix socket */
         CALLER_TOKEN,   /* `name` is the token's name */
         CALLER_SESSION, /* a browser; `name` is the user's name */
         CALLER_MEMBER,  /* logged in at another node, as `name` */
+        CALLER_ACCOUNT, /* another local account, at a route that is open to it */
         CALLER_NOBODY   /* no valid login */
     } kind;
-    char name[ACCESS_NAME_SIZE];   /* "" for HERE, OWNER and NOBODY */
+    char name[ACCESS_NAME_SIZE];   /* TOKEN, SESSION and MEMBER; else "" */
     unsigned scopes;               /* enum scope; for all names */
     struct rules rules;            /* TOKEN and SESSION; never forwarded */
     struct hash token;             /* TOKEN: see access_token_id() */

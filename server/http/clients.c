@@ -23,6 +23,7 @@ struct client {
     struct clients *home;
     struct addr from; /* without the port */
     int fd;
+    enum account account;      /* belongs to the thread of the connection */
     bool has_target;           /* the first line of a request was read */
     uint64_t waiting_since;    /* ms; 0 while a call runs */
     bool takes_body;           /* more of an upload is to come */
@@ -228,6 +229,15 @@ void clients_remove(struct client *p)
 struct api *client_api(const struct client *p)
 {
     return p->home->api;
+}
+
+bool client_is_own(struct client *p, struct accounts *accounts)
+{
+    if (p == NULL)
+        return false;
+    if (p->account == ACCOUNT_UNKNOWN)
+        p->account = accounts_find(accounts, p->fd);
+    return p->account == ACCOUNT_OWN;
 }
 
 /* ---- the states of a client ---------------------------------------------*/

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 
 #include "base/err.h"
+#include "server/http/accounts.h"
 #include "server/http/server.h"
 
 struct client;
@@ -31,6 +32,9 @@ struct client *clients_add(struct clients *cs, int fd,
                            const struct sockaddr *from);
 void clients_remove(struct client *p);
 struct api *client_api(const struct client *p); /* not of NULL */
+
+/* [http] See api_client_is_own(). The result is kept for the connection. */
+bool client_is_own(struct client *p, struct accounts *accounts);
 
 /* Steps of a client: the first line of a request has come; all headers have (false:
  * there is no room for it); more of an upload is to come, or not; the call is

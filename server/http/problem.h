@@ -136,8 +136,8 @@
     X(TOKEN_REQUIRED, "token_required", 401, false, "A login is required",     \
       "Log in with `firn login URL` or in a browser. Alternatively, send a "   \
       "token, either as `Authorization: Bearer TOKEN` or in place of the "     \
-      "password. To create a token, run `firn token new NAME` on the node's "  \
-      "machine.")                                                              \
+      "password. On the node's machine, `sudo firn dashboard` prints a login " \
+      "link, and `sudo firn token new NAME` creates a token.")                 \
     X(LOGIN_FAILED, "login_failed", 401, false,                                \
       "The user name or password is wrong",                                    \
       "To set a new password, run `firn passwd` on the node's machine.")       \

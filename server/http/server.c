@@ -33,6 +33,7 @@
 #include "server/auth/remote.h"
 #include "server/auth/tokens.h"
 #include "server/http/acceptor.h"
+#include "server/http/accounts.h"
 #include "server/http/call.h"
 #include "server/http/clients.h"
 #include "server/http/descriptors.h"
@@ -80,6 +81,7 @@ struct api {
     size_t not_bound_len;
     struct remote remote;
     struct access *access;
+    struct accounts *accounts;
     struct descriptors *descriptors;
     struct http_tls *tls; /* NULL until the certificate is needed */
     struct http_stats stats;
@@ -253,6 +255,11 @@ struct api *api_of_connection(struct MHD_Connection *conn)
     const struct client *p = client_of(conn);
 
     return p != NULL ? client_api(p) : NULL;
+}
+
+bool api_client_is_own(struct api *api, struct MHD_Connection *conn)
+{
+    return client_is_own(client_of(conn), api->accounts);
 }
 
 uint64_t api_call_begins(struct api *api, struct call *c)
@@ -961,6 +968,8 @@ static enum err set_up(struct api *api, struct errmsg *em)
     if (e == ERR_OK)
         e = descriptors_new(&api->descriptors);
     if (e == ERR_OK)
+        e = accounts_new(&api->accounts);
+    if (e == ERR_OK)
         e = listen_on_all(api, em);
     if (e == ERR_OK)
         e = access_open(api->context.node->data_dir, &api->access, em);
@@ -1021,6 +1030,7 @@ void api_free(struct api *api)
     pthread_mutex_destroy(&api->remote.change_lock);
     access_free(api->access);
     descriptors_free(api->descriptors);
+    accounts_free(api->accounts);
     http_tls_free(api->tls);
     mailbox_free(api->mailbox);
     pthread_cond_destroy(&api->changed);

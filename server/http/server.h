@@ -204,6 +204,10 @@ void api_watch_login(struct MHD_Connection *conn, const struct addr *listen,
  * logins expire. */
 void api_check_logins(struct api *api);
 
+/* [http] Does root, or the account that runs this node, own the client's end of this TCP connection?
+ * False if the account cannot be determined. */
+bool api_client_is_own(struct api *api, struct MHD_Connection *conn);
+
 /* [http] The server of a connection; NULL if memory ran out when it was accepted. */
 struct api *api_of_connection(struct MHD_Connection *conn);
 /* [any] The certificate; NULL until it is needed. */

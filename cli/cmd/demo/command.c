@@ -89,7 +89,7 @@ const struct cmd demo_commands[] = {
          "It releases one version of an image after another, slowly enough to\n"
          "watch the hosts send it to each other.\n"
          "\n"
-         "Users of this machine need no login. Ctrl-C stops the nodes and\n"
+         "Your own account needs no login. Ctrl-C stops the nodes and\n"
          "deletes their data (up to 1 GB in $TMPDIR or /tmp). A node that\n"
          "is already running on this machine is not affected.",
      .is_local = true,

@@ -49,6 +49,16 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
     path_query(p, "timeout", timeout);
 }
 
+/* Without a password, every account of the node's machine may read a disk by its hash. */
+static bool may_read_disk(const struct http *h, const json_t *session)
+{
+    return strcmp(api_str(session, "kind"), "local") == 0 ||
+           (http_is_here(h, &(struct addr){0}) &&
+            strncmp(http_base(h), "http:", 5) == 0 &&
+            strcmp(api_str(session, "login"), "password") != 0 &&
+            *api_str(session, "cluster_login") == '\0');
+}
+
 /* The client may have a token although the node requires none: the owner of a
  * node always has one. The check therefore sends a request without the
  * token. */
@@ -65,7 +75,7 @@ static bool hint_needs_login(const struct cli *c, const char *base)
     http_login(anonymous.http)->token[0] = '\0';
     if (api_call(&anonymous, "GET", "/api/v1/session", NULL, &session, NULL) ==
         ERR_OK)
-        is_needed = strcmp(api_str(session, "kind"), "local") != 0;
+        is_needed = !may_read_disk(anonymous.http, session);
     else
         is_needed = *anonymous.problem != '\0';
     http_free(anonymous.http);

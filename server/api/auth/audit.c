@@ -91,6 +91,7 @@ static const char *caller_kind_name(const struct caller *who)
         return "user";
     case CALLER_MEMBER:
         return "member";
+    case CALLER_ACCOUNT:
     case CALLER_NOBODY:
         break;
     }

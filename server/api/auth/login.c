@@ -55,14 +55,49 @@ void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE])
  * only limits noise in the log and discourages probing. A valid token is never refused. */
 static const struct attempts_rule token_rule = {.free = 20, .max_ms = 60000};
 
-static bool needs_no_login(struct api *api, const struct addr *listen)
-{
-    const struct config *config = api_config(api);
+/* The clients of an address that need no login. */
+enum exemption {
+    EXEMPT_NOBODY,
+    EXEMPT_OWN_ACCOUNTS, /* root and the node's account; see also admit_account() */
+    EXEMPT_EVERYBODY
+};
 
-    if (addr_is_loopback(listen) && config->http_local_trust)
-        return true;
-    return !api_is_guarded(api, listen) &&
-           !users_require_login(access_users(api_access(api)));
+static enum exemption find_exemption(struct api *api, const struct addr *listen)
+{
+    bool is_loopback = addr_is_loopback(listen);
+
+    if (is_loopback && api_config(api)->http_local_trust)
+        return EXEMPT_EVERYBODY;
+    if (api_is_guarded(api, listen) ||
+        users_require_login(access_users(api_access(api))))
+        return EXEMPT_NOBODY;
+    return is_loopback ? EXEMPT_OWN_ACCOUNTS : EXEMPT_EVERYBODY;
+}
+
+/* The account of a proxy says nothing about its clients. */
+static bool is_proxied(const struct call *c)
+{
+    return call_header(c, "X-Forwarded-For") != NULL ||
+           call_header(c, "Forwarded") != NULL;
+}
+
+static bool needs_no_login(const struct call *c)
+{
+    enum exemption who = find_exemption(c->api, c->listen);
+
+    return who == EXEMPT_EVERYBODY ||
+           (who == EXEMPT_OWN_ACCOUNTS && !is_proxied(c) &&
+            api_client_is_own(c->api, c->conn));
+}
+
+/* Does the request fail if its token is invalid? `firn` marks the owner token as optional, because
+ * it may have found the file of a node that had this address earlier. */
+static bool relies_on_token(const struct call *c)
+{
+    const char *use = call_header(c, "X-Firn-Login");
+
+    return call_header(c, "Authorization") != NULL &&
+           (use == NULL || strcmp(use, "optional") != 0);
 }
 
 bool caller_is_valid(struct api *api, const struct addr *listen,
@@ -73,7 +108,9 @@ bool caller_is_valid(struct api *api, const struct addr *listen,
 
     switch (who->kind) {
     case CALLER_HERE:
-        return needs_no_login(api, listen);
+    case CALLER_ACCOUNT:
+        /* The account of a connection cannot change. */
+        return find_exemption(api, listen) != EXEMPT_NOBODY;
     case CALLER_TOKEN:
         return access_is_valid(access, &who->token);
     case CALLER_SESSION:
@@ -103,7 +140,7 @@ static bool find_session_caller(struct call *c)
     return true;
 }
 
-/* Ignores that the address may require no login. */
+/* Ignores that the caller may need no login. */
 static void call_find_login(struct call *c)
 {
     const char *given = call_header(c, "Authorization");
@@ -126,17 +163,30 @@ void call_find_caller(struct call *c)
 
     if (c->is_forwarded)
         return; /* forward_find_caller() has set c->caller */
-    *who = (struct caller){.kind = CALLER_HERE, .scopes = SCOPE_ALL};
     /* The file mode of the Unix socket controls who may open it. */
     if (c->is_by_socket || (given != NULL && access_is_owner(access, given))) {
-        who->kind = CALLER_OWNER;
+        *who = (struct caller){.kind = CALLER_OWNER, .scopes = SCOPE_ALL};
         return;
     }
-    if (!needs_no_login(c->api, c->listen))
-        call_find_login(c);
-    else if (find_session_caller(c) && !caller_is_owner(who))
-        /* Only the owner's session has more rights than the address gives. */
+    call_find_login(c);
+    /* A browser sends its cookie unasked, so only a token restricts a caller. */
+    if (who->kind != CALLER_TOKEN && !caller_is_owner(who) &&
+        !relies_on_token(c) && needs_no_login(c))
         *who = (struct caller){.kind = CALLER_HERE, .scopes = SCOPE_ALL};
+}
+
+/* Prometheus and qemu run under accounts of their own. Until a password is set, every local account
+ * may therefore read the metrics, which then omit names, and a disk whose hash it already knows. */
+static void admit_account(struct call *c)
+{
+    const struct route *r = c->route;
+    bool is_open =
+        r->handle == handle_metrics ||
+        (r->handle == handle_image_disk && uri_param(&c->uri, "hash") != NULL);
+
+    if (is_open && !relies_on_token(c) && !is_proxied(c) &&
+        find_exemption(c->api, c->listen) == EXEMPT_OWN_ACCOUNTS)
+        c->caller = (struct caller){.kind = CALLER_ACCOUNT, .scopes = r->scope};
 }
 
 bool call_find_forwarder(struct call *c)
@@ -144,8 +194,8 @@ bool call_find_forwarder(struct call *c)
     const struct caller local = c->caller;
 
     if (local.kind != CALLER_HERE && local.kind != CALLER_OWNER)
-        return local.kind != CALLER_NOBODY && local.kind != CALLER_MEMBER;
-    /* A token restricts a forwarded call, even where it is not required. */
+        return local.kind == CALLER_TOKEN || local.kind == CALLER_SESSION;
+    /* A login restricts a forwarded call, even where it is not required. */
     call_find_login(c);
     if (c->caller.kind == CALLER_NOBODY &&
         (local.kind == CALLER_OWNER ||
@@ -210,12 +260,30 @@ void reply_wait(struct call *c, uint64_t wait_ms, const char *what)
     reply_header(c, "Retry-After", text);
 }
 
+/* The node has no password, so the advice to log in would not help. */
+static void refuse_account(struct call *c)
+{
+    reply_problem(c, PROBLEM_TOKEN_REQUIRED,
+                  "%s. On the node's machine, use sudo: `sudo firn dashboard` "
+                  "prints a login link, and `sudo firn token new NAME` "
+                  "creates a token.",
+                  is_proxied(c)
+                      ? "The request came through a proxy"
+                      : "Only root and the node's account need no login");
+    add_challenge(c);
+}
+
 static void refuse_anonymous(struct call *c)
 {
     const char *given = call_header(c, "Authorization");
     char client[CALL_CLIENT_SIZE], subject[CALL_CLIENT_SIZE + 8];
     uint64_t wait = 0;
 
+    if (!relies_on_token(c) &&
+        find_exemption(c->api, c->listen) == EXEMPT_OWN_ACCOUNTS) {
+        refuse_account(c);
+        return;
+    }
     if (given != NULL && c->caller.name[0] == '\0') {
         call_client(c, client);
         snprintf(subject, sizeof subject, "token %s", client);
@@ -414,6 +482,8 @@ bool call_is_allowed(struct call *c)
         forward_find_caller(c);
     else if (required_scope(c) != SCOPE_NONE)
         call_find_caller(c);
+    if (c->caller.kind == CALLER_NOBODY)
+        admit_account(c);
     return call_check_route(c) && call_check_member_write(c) &&
            call_check_consumer(c);
 }

@@ -289,9 +289,8 @@ static const char *login_method(const struct call *c)
     return users_any(users) ? "password" : users_has_code(users) ? "code" : "";
 }
 
-/* At an address that requires no login, a caller may do everything except set passwords. Setting a
- * password would lock out the other callers. Only the owner of the node may set the first
- * password. */
+/* A caller that needs no login may do everything except set passwords, because it may be a client of
+ * a port forwarder that runs as root. Only the owner of the node may set the first password. */
 static bool may_set_passwords(const struct call *c)
 {
     const struct caller *who = &c->caller;
@@ -343,7 +342,8 @@ static void reply_caller(struct call *c)
     static const char *const kinds[] = {
         [CALLER_HERE] = "local",    [CALLER_OWNER] = "owner",
         [CALLER_TOKEN] = "token",   [CALLER_SESSION] = "session",
-        [CALLER_MEMBER] = "member", [CALLER_NOBODY] = "nobody",
+        [CALLER_MEMBER] = "member", [CALLER_ACCOUNT] = "nobody",
+        [CALLER_NOBODY] = "nobody",
     };
     const struct caller *who = &c->caller;
     bool forwards = may_forward(c);

@@ -76,7 +76,8 @@ static void on_resolved(enum err e, void *arg)
     if (e != ERR_OK) {
         if (job_is_open(&get->job)) {
             job->is_stale = image_catalogue_is_stale(&get->job);
-            if (e == ERR_NOT_FOUND)
+            /* The explanation would confirm a guessed name. */
+            if (e == ERR_NOT_FOUND && get->job.caller.kind != CALLER_ACCOUNT)
                 image_explain_refusal(&get->job, job->disk.address.name,
                                       job->disk.address.version);
         }

@@ -87,7 +87,8 @@ static void add_shortage(struct metrics *m, const struct copies_shortage *s)
                   s->missing);
 }
 
-static void add_images(struct metrics *m, const struct stats_job *s)
+static void add_images(struct metrics *m, const struct stats_job *s,
+                       bool shows_names)
 {
     metrics_gauge(m, "firn_images", "Image versions in the catalogue.",
                   s->copies.images);
@@ -109,7 +110,7 @@ static void add_images(struct metrics *m, const struct stats_job *s)
         "1 for each image version that VMs on this node have open "
         "(open), or have used in the last day without closing it "
         "(recent). At most 256 versions are listed, open ones first.");
-    for (size_t i = 0; i < s->uses_len; i++)
+    for (size_t i = 0; shows_names && i < s->uses_len; i++)
         metrics_add(m, "{image=\"%s\",version=\"%s\",state=\"%s\"} 1",
                     s->uses[i].name, s->uses[i].version,
                     s->uses[i].is_open ? "open" : "recent");
@@ -144,9 +145,10 @@ static void add_nbd(struct metrics *m, const struct nbd_stats *s)
                     "Bytes read by NBD clients, including zeros.", s->bytes);
 }
 
-void fleet_metrics_add_images(struct metrics *m, const struct stats_job *s)
+void fleet_metrics_add_images(struct metrics *m, const struct stats_job *s,
+                              bool shows_names)
 {
-    add_images(m, s);
+    add_images(m, s, shows_names);
     add_nbd(m, &s->nbd);
 }
 
@@ -232,7 +234,8 @@ static void add_configs(struct metrics *m, const struct fleet_metrics *f)
                 f->followers.pending_once);
 }
 
-static void add_rollouts(struct metrics *m, const struct fleet_metrics *f)
+static void add_rollouts(struct metrics *m, const struct fleet_metrics *f,
+                         bool shows_names)
 {
     metrics_family(m, "firn_rollouts", "gauge",
                    "Rollouts of images, and of configurations whose stages "
@@ -244,13 +247,16 @@ static void add_rollouts(struct metrics *m, const struct fleet_metrics *f)
     metrics_family(m, "firn_rollout_stuck", "gauge",
                    "1 for each of up to 32 rollouts that have halted, or that "
                    "an online target cannot complete.");
-    for (size_t i = 0; i < f->stuck_len; i++)
+    /* The alert needs a sample even without a name. */
+    if (!shows_names && f->stuck_len > 0)
+        metrics_add(m, "{rollout=\"(hidden)\"} 1");
+    for (size_t i = 0; shows_names && i < f->stuck_len; i++)
         metrics_add(m, "{rollout=\"%s\"} 1", f->stuck[i]);
 }
 
 void fleet_metrics_add_releases(struct metrics *m,
-                                const struct fleet_metrics *f)
+                                const struct fleet_metrics *f, bool shows_names)
 {
     add_configs(m, f);
-    add_rollouts(m, f);
+    add_rollouts(m, f, shows_names);
 }

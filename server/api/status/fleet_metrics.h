@@ -28,8 +28,11 @@ void fleet_metrics_refresh(struct findings *job, job_fn *next);
 /* [loop] `f` must be zeroed. */
 void fleet_metrics_read(struct fleet_metrics *f, struct daemon *d);
 
-/* [any] Write the families of one subject. */
-void fleet_metrics_add_images(struct metrics *m, const struct stats_job *s);
+/* [any] Write the families of one subject. Without `shows_names`, no label names an image or a
+ * configuration. */
+void fleet_metrics_add_images(struct metrics *m, const struct stats_job *s,
+                              bool shows_names);
 void fleet_metrics_add_keys(struct metrics *m, const struct stats_job *s);
 void fleet_metrics_add_releases(struct metrics *m,
-                                const struct fleet_metrics *f);
+                                const struct fleet_metrics *f,
+                                bool shows_names);

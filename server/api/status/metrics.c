@@ -3,7 +3,7 @@
  * Names: `firn_`, base units, `_total` for counters; no ids as labels, except those
  * of the metrics.max_peers peers with the most traffic. A family with names as labels has a fixed
  * maximum of samples. The scope metrics:read does not allow a caller to list images, so only
- * firn_image_in_use names any. */
+ * firn_image_in_use and firn_rollout_stuck name any, and not to CALLER_ACCOUNT. */
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -1055,6 +1055,7 @@ static void answered(struct call *c)
 {
     const struct metrics_job *job = c->job;
     const struct stats_job *s = &job->findings.stats;
+    bool shows_names = c->caller.kind != CALLER_ACCOUNT;
     struct metrics m;
 
     metrics_open(&m);
@@ -1070,7 +1071,7 @@ static void answered(struct call *c)
                   job->failed_import_ms / 1000);
     add_limits(&m, &s->limits);
     metrics_docs(&m, &s->docs);
-    fleet_metrics_add_images(&m, s);
+    fleet_metrics_add_images(&m, s, shows_names);
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);
     add_offline(&m, job);
@@ -1081,7 +1082,7 @@ static void answered(struct call *c)
     add_consumer_refusals(&m, job);
     fleet_metrics_add_keys(&m, s);
     add_services(&m, job);
-    fleet_metrics_add_releases(&m, &job->fleet);
+    fleet_metrics_add_releases(&m, &job->fleet, shows_names);
     add_trust(&m, job);
     add_findings(&m, &job->findings);
     add_service_calls(&m, c->daemon);
