@@ -2,29 +2,28 @@
 // As a control, a full member then sends the same messages. docs/consumers covers document entries.
 
 import assert from 'node:assert/strict';
-import { createPrivateKey, randomBytes, sign } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { admit, clusterOf, keysOf, startCluster, startNode, startNodes, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { callKey, raftProcess, untilLocal } from '../lib/kv.mjs';
 import {
-  bytes, fromHex, raftMember, RawPeer, readVarints, sized, u64, varints,
+  clusterSecret, command, definedTypes, FAR_AHEAD, forwardedUpload, helloFrame, MALFORMED, membersFrame, RAFT_MESSAGES,
+  raftStreamHead,
+} from '../lib/peer_messages.mjs';
+import {
+  bytes, fromHex, keyPair, raftMember, RawPeer, readVarints, sized, u64, varints,
 } from '../lib/raw_peer.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { serve } from '../lib/server.mjs';
-import { newPrivateKey } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const RAFT = '/firn/raft/6';
 const CLOSE = { oldEpoch: 2, lostEntries: 3, malformed: 4, raftStream: 6, protocol: 8 };
 const STATUS = { done: 0, busy: 3, refused: 5, forbidden: 6 };
 const RESULT = { done: 0, notFound: 2, full: 3 };
-const FAR_AHEAD = 1_000_000;
-const MALFORMED = varints(2 ** 40); // as the length of a message
 
 const scope = fileScope();
 let leader; // the only voter, so that load causes no election
@@ -41,41 +40,16 @@ const ALLOWED = 'allowed';
 const reportKey = (node, name = 'web', path = 0) =>
   `firn/followers/${name}/${node.id}/${String(path).padStart(16, '0')}`;
 
-function command(type, { key = '', value = '', session = 0, condition = 0, revision = 0, ttl = 0 }) {
-  const fields = bytes([type | 128], u64(session),
-    varints(session && 1, 0, condition, revision, ttl, 0), sized(key), sized(value));
-  return bytes(fields, Buffer.alloc(-fields.length & 7));
-}
-
-const blake3 = async (...parts) => fromHex((await leader.addBytes(bytes(...parts))).hash);
-
-async function snapshot(term) {
-  const data = bytes(u64(0), await blake3(u64(0)), fromHex('6669726e623301ff'));
-  return bytes([5], varints(term, 1, 1, 1, 1, 1, 1), sized(leader.id), sized(data));
-}
-
-const newId = () => Buffer.from(newPrivateKey().export({ format: 'jwk' }).x, 'base64url');
+const newId = () => keyPair().id;
 const someone = { added: newId(), expelled: newId(), expired: newId(), code: newId(), otherCode: newId() };
 
-/** A MEMBERS frame with one record, which `from` has signed. */
-async function memberRecord(from, kind, subject, fields = []) {
-  const secret = /^secret (.*)$/m.exec(readFileSync(join(from.dir, 'cluster'), 'latin1'))[1];
-  const cluster = await blake3(...await Promise.all(
-    ['firn cluster key 1', secret, 'cluster', ''].map((text) => blake3(text))));
-  const seed = readFileSync(join(from.dir, 'key'), 'utf8').trim();
-  const key = createPrivateKey(
-    { key: fromHex(`302e020100300506032b657004220420${seed}`), format: 'der', type: 'pkcs8' });
-  const body = bytes([kind], subject, fromHex(from.id), varints(1, Date.now()), fields);
-  const signature = sign(null, bytes('firn member 1\0', cluster, body), key);
-  return sized([14], Buffer.alloc(32), [1], sized(body, signature));
-}
+const memberRecord = (from, ...record) => membersFrame(clusterSecret(from), from.key, ...record);
 const addRecord = (from, id) => memberRecord(from, 1, id, bytes([1, 0], sized('invented')));
 const inviteRecord = (from, id) => memberRecord(from, 3, id, varints(Date.now() + 600_000, 1));
 
 /** Every type that the sources define is either allowed, or has a message that a test sends. */
 const TYPES = {
   protocols: {
-    source: ['.', /"\/((?:firn\/|iroh-)[a-z]+)\/\d+"/g],
     'iroh-bytes': ALLOWED,
     'firn/bytes': ALLOWED,
     'firn/blobs': ALLOWED,
@@ -89,14 +63,12 @@ const TYPES = {
     'firn/node': ALLOWED,
     'firn/logs': ALLOWED,
     'firn/raft': ALLOWED,
-    'firn/http': () => bytes(sized(sized('POST'), sized('/api/v1/blobs?tag=planted'), sized('admin'),
-      sized('blobs:read blobs:write'), varints(2)), 'x'),
+    'firn/http': () => forwardedUpload('planted'),
     'firn/service': () => bytes('echo\n'),
     'firn/access': () => bytes(Buffer.alloc(32), [1]),
     'firn/drain': () => bytes([1]),
   },
   frames: {
-    source: ['p2p/peers/peer_wire.h', /X\(\d+, (\w+)(?=[^]*enum node_msg_type \{)/g],
     HELLO: ALLOWED,
     PING: ALLOWED,
     PONG: ALLOWED,
@@ -115,7 +87,6 @@ const TYPES = {
     REPORT: ALLOWED,
   },
   memberRecords: {
-    source: ['p2p/peers/membership/member_record.h', /(?<=enum member_kind \{[^}]*\n {4})MEMBER_(\w+)/g],
     ADD: (from) => addRecord(from, someone.added),
     REMOVE: (from) => memberRecord(from, 2, someone.expelled, [1, 0]),
     INVITE: (from) => inviteRecord(from, someone.otherCode),
@@ -128,22 +99,12 @@ const TYPES = {
     DEMOTE: (from) => memberRecord(from, 9, someone.added, [1, 0]),
   },
   logRequests: {
-    source: ['server/logs/log_wire.h', /LOG_MSG_(\w+)(?=[^]*\/\* Responses)/g],
     SHIP: ALLOWED,
     QUERY_LOG: () => bytes([2], Buffer.alloc(32), sized('follower'), [0, 0]),
     QUERY_AUDIT: () => bytes([3], Buffer.alloc(32), sized('follower'), [0, 0]),
   },
-  raftMessages: {
-    source: ['p2p/raft/raft_message.c', /case RAFT_(\w+):/g],
-    APPEND_ENTRIES: (term) => bytes([1], varints(term, 0, 0, 0, 0)),
-    APPEND_ENTRIES_RESULT: (term) => bytes([2], varints(term, 0, 1, 0, 0)), // with a higher term
-    REQUEST_VOTE: (term, from) => bytes([3], varints(term, from.raftId, FAR_AHEAD, term, 1, 0)),
-    REQUEST_VOTE_RESULT: (term) => bytes([4], varints(term, 1, 0, 0, 0)),
-    INSTALL_SNAPSHOT: snapshot,
-    TIMEOUT_NOW: (term) => bytes([6], varints(term, FAR_AHEAD, term)),
-  },
+  raftMessages: RAFT_MESSAGES,
   raftRequests: {
-    source: ['p2p/raft/consensus_int.h', /RAFT_REQUEST_(\w+) = /g],
     WRITE: ALLOWED,
     READ: ALLOWED,
     LEADER: ALLOWED,
@@ -155,7 +116,6 @@ const TYPES = {
   },
   // The control runs them in this order. Each one changes the key "k".
   commands: {
-    source: ['p2p/raft/kv.h', /^ {4}KV_(\w+) = \d/gm],
     PUT: () => command(1, { key: 'k', value: 'forged', ttl: 600_000 }),
     RENEW: () => command(3, { key: 'k' }),
     DELETE: () => command(2, { key: 'k' }),
@@ -170,21 +130,15 @@ const TYPES = {
 const forbidden = (types) => Object.entries(types).filter(([, how]) => typeof how === 'function');
 
 test('the table has a decision for every protocol and message type', () => {
-  const root = new URL('../../../', import.meta.url).pathname;
-  const headers = ['p2p', 'server'].flatMap((top) => readdirSync(join(root, top), { recursive: true })
-    .filter((name) => name.endsWith('.h')).map((name) => join(top, name)));
-  for (const [set, { source: [file, pattern], ...types }] of Object.entries(TYPES)) {
-    const texts = (file === '.' ? headers : [file]).map((name) => readFileSync(join(root, name), 'utf8'));
-    const defined = new Set(texts.flatMap((text) => [...text.matchAll(pattern)].map((m) => m[1])));
+  for (const [set, types] of Object.entries(TYPES)) {
+    const defined = new Set(definedTypes(set).map((type) => type.replace(/^\/(.*)\/\d+$/, '$1')));
     assert.deepEqual(Object.keys(types).sort(), [...defined].sort(), set);
   }
 });
 
 // ---- sending ------------------------------------------------------------------
 
-function raftHead(from, to, { kind = 1, id = from.raftId, epoch = raftMember(to).epoch } = {}) {
-  return bytes([kind], varints(epoch), u64(id), u64(raftMember(to).id), u64(1), varints(FAR_AHEAD, 0));
-}
+const raftHead = (from, to, head) => raftStreamHead(raftMember(to), { id: from.raftId, ...head });
 
 /** A malformed length follows the messages, so the node closes the connection once it has read
  * them. Returns the close code. */
@@ -206,9 +160,8 @@ const write = (from, content) => requestRaft(from, bytes([1], content));
 /** Send frames on a new link, and wait until the node has read them. Returns the bytes that it has sent. */
 async function sendFrames(from, to, ...frames) {
   const token = randomBytes(8);
-  const hello = sized([1], varints(1, 0x7f), u64(1), sized('raw'), sized('firn/test'), [0]);
   const link = (await from.dial(to, '/firn/node/1'))
-    .send('bidi', bytes(hello, ...frames, sized([2], token, [0])));
+    .send('bidi', bytes(helloFrame(), ...frames, sized([2], token, [0])));
   await until('the node responds to the ping', () => link.received.includes(token));
   link.close();
   await until('the link is closed', async () => !await to.isLinkedTo(from.id));
@@ -291,7 +244,7 @@ test('an honest consumer has announced no service', async () => {
 
 test('a consumer can neither vote, lead nor raise the term', () => assertNoEffect(async ({ term }) => {
   for (const [type, make] of forbidden(TYPES.raftMessages)) {
-    const messages = [await make(term + 10, consumer), await make(term, consumer)];
+    const messages = [make(term + 10, consumer, leader), make(term, consumer, leader)];
     for (const node of nodes)
       assert.ok([CLOSE.malformed, CLOSE.lostEntries].includes(await sendRaft(consumer, node, messages)), type);
   }
@@ -436,17 +389,17 @@ test('a consumer writes only a bounded number of its own reports', async () => {
 });
 
 test('the member records of a consumer have no effect, unlike those of a full member', async () => {
-  await sendFrames(member, leader, await addRecord(member, someone.expelled),
-    await addRecord(member, someone.expired), await inviteRecord(member, someone.code));
+  await sendFrames(member, leader, addRecord(member, someone.expelled),
+    addRecord(member, someone.expired), inviteRecord(member, someone.code));
   await until('the leader has the records', async () =>
     (await memberList(leader)).includes(someone.code.toString('hex').slice(0, 10)));
   for (const [kind, make] of forbidden(TYPES.memberRecords)) {
     const earlier = await memberList(leader);
-    await sendFrames(consumer, leader, await make(consumer));
+    await sendFrames(consumer, leader, make(consumer));
     assert.equal(await memberList(leader), earlier, kind);
     // A higher level would stop the cluster, and a checkpoint takes a majority of the voters.
     if (['LEVEL', 'CHECKPOINT', 'ENDORSE'].includes(kind)) continue;
-    await sendFrames(member, leader, await make(member));
+    await sendFrames(member, leader, make(member));
     await until(`${kind} changes the member list`, async () => await memberList(leader) !== earlier);
   }
   await untilCounted(leader, 'members');
@@ -479,8 +432,8 @@ test('a consumer replaces only an offline consumer, and only with an invitation 
 
 test('a consumer cannot give itself the right to replace', async () => {
   const earlier = await memberList(leader);
-  await sendFrames(consumer, leader, await memberRecord(consumer, 1, fromHex(consumer.id), bytes([2, 12], sized('member'))),
-    await memberRecord(consumer, 3, newId(), varints(Date.now() + 600_000, 13)));
+  await sendFrames(consumer, leader, memberRecord(consumer, 1, fromHex(consumer.id), bytes([2, 12], sized('member'))),
+    memberRecord(consumer, 3, newId(), varints(Date.now() + 600_000, 13)));
   assert.equal(await memberList(leader), earlier);
   assert.ok((await clusterOf(leader)).members.every(({ replace }) => replace === false));
 });
@@ -516,7 +469,7 @@ test('the same Raft messages of a full member have an effect', async () => {
     // Raft ignores these two unless they come from a voter, or from the leader.
     if (type === 'REQUEST_VOTE_RESULT' || type === 'TIMEOUT_NOW') continue;
     const term = (await untilLeads()).term + 10;
-    await sendRaft(member, leader, [await make(term, member)]);
+    await sendRaft(member, leader, [make(term, member, leader)]);
     await until(`${type} raises the term`, async () => (await keysOf(leader)).term >= term);
   }
   await untilLeads();

@@ -9,8 +9,8 @@ import { tempDir } from './scope.mjs';
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex'); // precedes the seed
 
 /** An Ed25519 key. Node.js 20 can deadlock in the export of a key from generateKeyPairSync(). */
-export const newPrivateKey = () =>
-  createPrivateKey({ key: Buffer.concat([PKCS8_ED25519, randomBytes(32)]), format: 'der', type: 'pkcs8' });
+export const newPrivateKey = (seed = randomBytes(32)) =>
+  createPrivateKey({ key: Buffer.concat([PKCS8_ED25519, seed]), format: 'der', type: 'pkcs8' });
 
 const FIELDS = {
   image: ['version', 'hash', 'size', 'format'],
