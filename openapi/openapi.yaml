@@ -5740,7 +5740,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Credentials"}
-              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true, next: null}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, ends_with_creator: true, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true, next: null}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/credentials/revoke:
@@ -5768,7 +5768,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Credentials"}
-              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, ends_with_creator: true, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -5798,7 +5798,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Credentials"}
-              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, ends_with_creator: true, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -7391,7 +7391,11 @@ paths:
       operationId: deleteUser
       security: [{token: ["admin"]}]
       tags: [users]
-      summary: Remove a user, and end all logins of this user
+      summary: Remove a user, with the user's logins, tokens and invitations
+      description: |
+        Revokes the items of `listCredentials` that this user has created and that have
+        `ends_with_creator`. For a local user, those were created on this node. For a user of the
+        cluster, an offline member revokes its own tokens when it connects again.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -8515,7 +8519,7 @@ components:
         creator on to everything that is created with it.
     Credential:
       type: object
-      required: [id, kind, name, node, node_name, created_by, scopes, created, expires, used, error]
+      required: [id, kind, name, node, node_name, created_by, ends_with_creator, scopes, created, expires, used, error]
       properties:
         id: {type: string}
         kind: {type: string, enum: [token, login, invitation]}
@@ -8523,6 +8527,7 @@ components:
         node: {type: [string, "null"], description: The node that has the token or has created the invitation; null for a token of the cluster.}
         node_name: {type: [string, "null"]}
         created_by: {$ref: "#/components/schemas/Creator"}
+        ends_with_creator: {type: boolean, description: Removing the user `created_by` on the responding node revokes this item.}
         scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
         rules: {$ref: "#/components/schemas/NameRules"}
         created: {$ref: "#/components/schemas/Time"}

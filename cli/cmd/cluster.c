@@ -14,6 +14,7 @@
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/home_relay.h"
 #include "cli/cmd/nodes.h"
+#include "cli/util/confirm.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
@@ -562,16 +563,6 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
     return e == ERR_OK ? join(c, o, body, em) : e;
 }
 
-bool cluster_confirm(const char *question)
-{
-    char answer[8] = "";
-
-    fprintf(stderr, "%s [y/N] ", question);
-    fflush(stderr);
-    return fgets(answer, sizeof answer, stdin) != NULL &&
-           (answer[0] == 'y' || answer[0] == 'Y');
-}
-
 /* Would the files become open to anyone when the node leaves its cluster? */
 static enum err check_opening(struct cli *c, const json_t *cluster, bool *opens,
                               struct errmsg *em)
@@ -620,11 +611,11 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
            term_is_tty(stderr);
     if (asks &&
-        !cluster_confirm("Without a cluster, any node on the local network can "
-                         "find and download the\n"
-                         "files of this node. `firn cluster leave "
-                         "--stay-closed` prevents that.\n"
-                         "Leave the cluster and open the files?")) {
+        !confirm_ask("Without a cluster, any node on the local network can "
+                     "find and download the\n"
+                     "files of this node. `firn cluster leave "
+                     "--stay-closed` prevents that.\n"
+                     "Leave the cluster and open the files?")) {
         err_set(em, "This node has not left the cluster.");
         return ERR_CANCELLED;
     }
@@ -938,7 +929,7 @@ static enum err confirm_recovery(const json_t *cluster, bool is_forced,
     fputs("  any consumer; hosts may return to earlier images and "
           "configurations\n",
           stderr);
-    if (cluster_confirm("Continue?"))
+    if (confirm_ask("Continue?"))
         return ERR_OK;
     err_set(em,
             "Nothing was changed. To recover without confirmation, use --yes.");

@@ -14,10 +14,10 @@
 #include "cli/client/peer.h"
 #include "cli/client/problems.h"
 #include "cli/cmd/cmd.h"
-#include "cli/cmd/drain.h"
 #include "cli/cmd/events.h"
 #include "cli/cmd/export.h"
 #include "cli/cmd/home_relay.h"
+#include "cli/util/confirm.h"
 #include "cli/util/human.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
@@ -1124,8 +1124,7 @@ static enum err confirm_prefix(const struct opts *o, const char *key,
     if (!opts_has(o, "prefix") || *key != '\0')
         return ERR_OK;
     doc_warn_empty_prefix(opts_arg(o, 0));
-    if (!term_is_tty(stdin) || !term_is_tty(stderr) ||
-        cluster_confirm("Continue?"))
+    if (!term_is_tty(stdin) || !term_is_tty(stderr) || confirm_ask("Continue?"))
         return ERR_OK;
     err_set(em, "Nothing was changed.");
     return ERR_CANCELLED;

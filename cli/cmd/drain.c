@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/shell.h"
 #include "cli/client/watch.h"
+#include "cli/util/confirm.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -282,11 +283,6 @@ static void name_member(const json_t *member, char *out, size_t size)
                size);
 }
 
-static bool is_interactive(const struct opts *o)
-{
-    return !opts_has(o, "yes") && term_is_tty(stdin) && term_is_tty(stderr);
-}
-
 /* Returns the question to ask after the warnings, or NULL if the cluster loses nothing. */
 static const char *print_loss(const json_t *drain, const char *name)
 {
@@ -355,7 +351,7 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
         return e;
     name_member(member, name, sizeof name);
     question = warn_about_loss(drain, name, announced);
-    if (question == NULL || !is_interactive(o) || cluster_confirm(question))
+    if (question == NULL || !confirm_is_needed(o) || confirm_ask(question))
         return ERR_OK;
     err_set(em, "%s is still a member of the cluster.", name);
     return ERR_CANCELLED;
@@ -440,7 +436,7 @@ enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
         (void)warn_about_loss(drain, name, &(uint64_t){0});
         has_warned = true;
     }
-    if (!has_warned || !is_interactive(o) || cluster_confirm("Continue?"))
+    if (!has_warned || !confirm_is_needed(o) || confirm_ask("Continue?"))
         return ERR_OK;
     err_set(em, "%s was not demoted.", name);
     return ERR_CANCELLED;

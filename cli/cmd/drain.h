@@ -11,9 +11,6 @@
 
 /* ---- cluster.c ---- */
 
-/* Ask a question on standard error. Returns true if the answer is yes. */
-bool cluster_confirm(const char *question);
-
 /* Find the member whose name is `text`, or whose id begins with `text`. `*id` is borrowed from
  * `members`. Fails with ERR_NOT_FOUND, or with ERR_INVALID if several members match. */
 ERR_RESULT enum err cluster_find_member(const json_t *members, const char *text,

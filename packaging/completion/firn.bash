@@ -136,7 +136,7 @@ _firn()
         passwd) kind=nothing; options=" --role --rule --cluster --url --node --json --quiet --verbose --help " ;;
         user) kind=user-commands; options=" --url --node --json --quiet --verbose --help " ;;
         user\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        user\ rm) kind=nothing; options=" --revoke --url --node --json --quiet --verbose --help " ;;
+        user\ rm) kind=nothing; options=" --revoke --yes --url --node --json --quiet --verbose --help " ;;
         token) kind=token-commands; options=" --url --node --json --quiet --verbose --help " ;;
         token\ new) kind=nothing; options=" --scope --rule --days --cluster --if-needed --url --node --json --quiet --verbose --help " ;;
         token\ ls) kind=nothing; options=" --cluster --url --node --json --quiet --verbose --help " ;;

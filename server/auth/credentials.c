@@ -16,6 +16,7 @@
 #define MERGED_VALID_MAX ((size_t)ACCESS_MAX_MERGED_TOKENS)
 #define REVOKED 0        /* in place of the kind */
 #define EXTENDED_TOKEN 4 /* likewise: a token with its creator and renewal */
+#define MARK_LEN (CREDENTIAL_ID_LEN / 2) /* bytes that depend on the name */
 
 /* ---- entries --------------------------------------------------------------*/
 
@@ -192,6 +193,48 @@ bool credentials_revoke(struct credentials *s, enum credential_kind kind,
         if (has_name(s->at[i].value, kind, name))
             drop_value(s, &s->at[i]);
     return s->valid < before;
+}
+
+/* The lowest id that a mark for `user` can have. */
+static void derive_mark(const char *user, uint8_t id[static CREDENTIAL_ID_LEN])
+{
+    char text[sizeof "firn removed user " + USER_NAME_SIZE];
+    struct hash hash;
+
+    snprintf(text, sizeof text, "firn removed user %s", user);
+    hash_bytes(text, strlen(text), &hash);
+    memset(id, 0, CREDENTIAL_ID_LEN);
+    memcpy(id, hash.b, MARK_LEN);
+}
+
+/* The rest of the id comes from the user's entry, so that members that remove the same user
+ * concurrently add the same mark. */
+enum err credentials_remove_user(struct credentials *s, const char *user)
+{
+    const struct credential *c = credentials_find(s, CREDENTIAL_USER, user);
+    struct credential_entry mark = {0};
+    size_t i = 0;
+
+    if (c == NULL)
+        return ERR_NOT_FOUND;
+    while (s->at[i].value != c)
+        i++;
+    derive_mark(user, mark.id);
+    memcpy(mark.id + MARK_LEN, s->at[i].id, sizeof mark.id - MARK_LEN);
+    (void)credentials_revoke(s, CREDENTIAL_USER, user);
+    return merge_entry(s, mark, NULL);
+}
+
+size_t credentials_count_removals(const struct credentials *s, const char *user)
+{
+    uint8_t id[CREDENTIAL_ID_LEN];
+    size_t first, end;
+
+    derive_mark(user, id);
+    first = end = find_position(s, id);
+    while (end < s->len && memcmp(s->at[end].id, id, MARK_LEN) == 0)
+        end++;
+    return end - first;
 }
 
 void credentials_revoke_token(struct credentials *s, const struct hash *hash)

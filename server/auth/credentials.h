@@ -7,6 +7,9 @@
  * The exception is the expiry of a token, which a renewal postpones. A merge keeps the later time. The
  * entry keeps its id, so that a renewal cannot undo a concurrent revocation either.
  *
+ * The removal of a user also adds a *mark*: a revoked entry whose id is derived from the name. A member
+ * that was offline can thus distinguish a removal from a new password, even if the name is in use again.
+ *
  * Thread: none of its own. */
 #pragma once
 
@@ -74,6 +77,16 @@ ERR_RESULT enum err credentials_put(struct credentials *s,
 /* Returns false if no entry has that name. */
 bool credentials_revoke(struct credentials *s, enum credential_kind kind,
                         const char *name);
+
+/* Revoke a user, and add the mark.
+ *   ERR_NOT_FOUND
+ *   ERR_LIMIT, ERR_NOMEM  the user is revoked, but there is no mark */
+ERR_RESULT enum err credentials_remove_user(struct credentials *s,
+                                            const char *user);
+
+/* The number of marks for this name. */
+size_t credentials_count_removals(const struct credentials *s,
+                                  const char *user);
 
 /* Revoke the token with this hash, if it exists, but no other token of its name. */
 void credentials_revoke_token(struct credentials *s, const struct hash *hash);

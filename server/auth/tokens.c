@@ -29,7 +29,8 @@
  *
  * Times are in milliseconds, and scopes are separated by commas. A login token has
  * "login" among its scopes, and other words there name the creator. A token of the cluster has the
- * scopes "none,cluster": its line only keeps the time of its last use.
+ * scopes "none,cluster": its line only keeps the time of its last use, and the word "here" if this node
+ * has created the token.
  *
  * The name rules are in the file "token-rules":
  *
@@ -44,6 +45,7 @@
 #define BY_LOGIN "known"
 #define BY_ANONYMOUS "anon"
 #define PROVISIONAL "early"
+#define FROM_HERE "here"
 #define PREFIX "firn_"
 #define SECRET_BYTES 32
 
@@ -62,7 +64,7 @@ struct access {
     struct token_record *at;
     size_t len;
     uint64_t saved_ms;
-    bool is_unsaved; /* see access_set_cluster() */
+    bool is_unsaved; /* the file lacks a change that is in effect */
     bool is_waiting; /* see access_set_waiting() */
 };
 
@@ -125,12 +127,13 @@ static enum err put_entry(struct buf *out, const struct token_record *e)
     if (len == 0)
         len = (size_t)snprintf(scopes, sizeof scopes, "none");
     if (t->is_login || t->creator != TOKEN_BY_UNKNOWN)
-        snprintf(scopes + len, sizeof scopes - len, ",%s%s",
+        snprintf(scopes + len, sizeof scopes - len, ",%s%s%s",
                  t->is_login                    ? LOGIN
                  : t->is_cluster                ? CLUSTER
                  : t->creator == TOKEN_BY_LOGIN ? BY_LOGIN
                                                 : BY_ANONYMOUS,
-                 t->is_provisional ? "," PROVISIONAL : "");
+                 t->is_provisional ? "," PROVISIONAL : "",
+                 t->is_from_here ? "," FROM_HERE : "");
     return buf_printf(out, "%s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %s\n",
                       hash, scopes, t->created_ms, t->expires_ms, t->used_ms,
                       t->name);
@@ -141,7 +144,7 @@ static void parse_scopes(char *list, struct access_token *t)
     char *rest = NULL;
 
     t->scopes = 0;
-    t->is_login = t->is_cluster = t->is_provisional = false;
+    t->is_login = t->is_cluster = t->is_provisional = t->is_from_here = false;
     t->creator = TOKEN_BY_UNKNOWN;
 
     for (char *w = strtok_r(list, ",", &rest); w != NULL;
@@ -153,6 +156,7 @@ static void parse_scopes(char *list, struct access_token *t)
         t->is_login |= strcmp(w, LOGIN) == 0;
         t->is_cluster |= strcmp(w, CLUSTER) == 0;
         t->is_provisional |= strcmp(w, PROVISIONAL) == 0;
+        t->is_from_here |= strcmp(w, FROM_HERE) == 0;
         if (t->is_cluster || strcmp(w, BY_LOGIN) == 0)
             t->creator = TOKEN_BY_LOGIN;
         else if (strcmp(w, BY_ANONYMOUS) == 0)
@@ -582,6 +586,60 @@ enum err access_end_logins(struct access *a, const char *user, const char *name)
     return e;
 }
 
+/* [lock] */
+static void drop_entry(struct access *a, size_t i)
+{
+    memmove(&a->at[i], &a->at[i + 1], (--a->len - i) * sizeof *a->at);
+    a->is_unsaved = true;
+}
+
+/* [lock] */
+static enum err save_changes(struct access *a)
+{
+    enum err e = a->is_unsaved ? save_tokens(a) : ERR_OK;
+
+    a->is_unsaved = e != ERR_OK;
+    return e;
+}
+
+/* [lock] All tokens end in one step, so that none of them can create a successor. */
+static enum err drop_created(struct access *a, const char *user)
+{
+    for (size_t i = a->len; i-- > 0;) {
+        const struct access_token *t = &a->at[i].token;
+
+        if (t->is_cluster || strcmp(t->created_by, user) != 0)
+            continue;
+        log_info(LOG_HTTP, "token \"%s\" was revoked with the user \"%s\"",
+                 t->name, user);
+        drop_entry(a, i);
+    }
+    return save_changes(a);
+}
+
+enum err access_revoke_created(struct access *a, const char *user)
+{
+    enum err e;
+
+    pthread_mutex_lock(&a->lock);
+    e = drop_created(a, user);
+    pthread_mutex_unlock(&a->lock);
+    return e;
+}
+
+/* The lock keeps the user's sessions from adding a token between the two steps. */
+enum err access_remove_user(struct access *a, const char *user)
+{
+    enum err e;
+
+    pthread_mutex_lock(&a->lock);
+    e = drop_created(a, user);
+    if (e == ERR_OK)
+        e = users_remove(a->users, user);
+    pthread_mutex_unlock(&a->lock);
+    return e;
+}
+
 struct access_token *access_list(struct access *a, size_t *len)
 {
     struct access_token *list;
@@ -737,13 +795,6 @@ bool access_is_valid(struct access *a, const struct hash *id)
 /* ---- the cluster --------------------------------------------------------*/
 
 /* [lock] */
-static void drop_entry(struct access *a, size_t i)
-{
-    memmove(&a->at[i], &a->at[i + 1], (--a->len - i) * sizeof *a->at);
-    a->is_unsaved = true;
-}
-
-/* [lock] */
 static void drop_logins(const char *user, void *arg)
 {
     struct access *a = arg;
@@ -797,6 +848,10 @@ static enum err put_cluster_token(struct access *a, struct token_record new)
     if (i == a->len && grow_entries(a) != ERR_OK)
         return ERR_NOMEM;
     new.token.used_ms = i < a->len ? a->at[i].token.used_ms : 0;
+    if (i < a->len)
+        new.token.is_from_here = a->at[i].token.is_from_here;
+    else
+        a->is_unsaved |= new.token.is_from_here;
     new.token.is_cluster = true;
     new.token.creator = TOKEN_BY_LOGIN;
     a->at[i] = new;
@@ -819,9 +874,8 @@ enum err access_set_cluster(struct access *a,
             drop_entry(a, i);
     for (size_t i = 0; i < logins->tokens_len && e == ERR_OK; i++)
         e = put_cluster_token(a, *logins->tokens[i]);
-    if (e == ERR_OK && a->is_unsaved)
-        e = save_tokens(a);
-    a->is_unsaved &= e != ERR_OK;
+    if (e == ERR_OK)
+        e = save_changes(a);
     pthread_mutex_unlock(&a->lock);
     return e != ERR_OK ? e : of_users;
 }

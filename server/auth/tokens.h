@@ -81,6 +81,7 @@ struct access_token {
     uint64_t used_ms;    /* 0: never used; saved lazily */
     bool is_login;       /* created by `firn login`; named USER@MACHINE */
     bool is_cluster;     /* from access_set_cluster() */
+    bool is_from_here;   /* a token of the cluster that this node has created */
     /* A stored token may lack its creator. */
     enum { TOKEN_BY_UNKNOWN, TOKEN_BY_LOGIN, TOKEN_BY_ANONYMOUS } creator;
     char created_by[ACCESS_CREATOR_SIZE];
@@ -138,6 +139,14 @@ ERR_RESULT enum err access_set_expiry(struct access *a, const char *name,
  * with that name. */
 ERR_RESULT enum err access_end_logins(struct access *a, const char *user,
                                       const char *name);
+
+/* Revoke the logins of `user`, and the local tokens that the user has created. The user must have no
+ * session left. The revocation takes effect even after an error. ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
+ERR_RESULT enum err access_revoke_created(struct access *a, const char *user);
+
+/* The same for a local user, who is then removed as by users_remove(). After an error or a crash, the
+ * user still exists, so that the removal can be repeated. */
+ERR_RESULT enum err access_remove_user(struct access *a, const char *user);
 
 /* Returns a copy of all tokens, oldest first, or NULL if out of memory. The caller frees the
  * array. */

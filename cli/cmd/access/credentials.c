@@ -5,6 +5,7 @@
 #include "base/shell.h"
 #include "cli/client/doubt.h"
 #include "cli/cmd/access/login.h"
+#include "cli/util/confirm.h"
 #include "cli/util/table.h"
 
 #define CREDENTIALS_PATH "/api/v1/credentials"
@@ -210,7 +211,53 @@ enum err cmd_token_renew(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- firn user rm ---------------------------------------------------------*/
 
-void credentials_warn_created(const json_t *list, const char *user)
+/* Logins are omitted, because nobody expects them to outlast their user. */
+static bool is_created_by(const json_t *item, const char *user)
+{
+    return has_value(item, "created_by", user) &&
+           !has_value(item, "kind", "login");
+}
+
+enum err credentials_confirm_removal(const json_t *list, const char *user,
+                                     bool is_by_name, struct errmsg *em)
+{
+    const json_t *item;
+    size_t i, len = 0;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        if (!is_created_by(item, user) ||
+            (!is_by_name && !api_flag(item, "ends_with_creator")))
+            continue;
+        if (len++ == 0)
+            fprintf(stderr,
+                    "Removing %s revokes these tokens and invitations:\n",
+                    user);
+        fputs("  ", stderr);
+        term_line(stderr, describe_item(item).text);
+    }
+    if (len > 0)
+        warn_missing(list);
+    if (len == 0 || confirm_ask("Continue?"))
+        return ERR_OK;
+    err_set(em, "%s was not removed.", user);
+    return ERR_CANCELLED;
+}
+
+void credentials_note_ended(const struct cli *c, const json_t *list,
+                            const char *user)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        if (is_created_by(item, user) && api_flag(item, "ends_with_creator"))
+            cli_note(c, "Revoked the %s.", describe_item(item).text);
+    }
+}
+
+void credentials_warn_remaining(const json_t *list, const char *user)
 {
     const json_t *item;
     bool has_any = false;
@@ -218,18 +265,18 @@ void credentials_warn_created(const json_t *list, const char *user)
 
     json_array_foreach(json_object_get(list, "items"), i, item)
     {
-        if (!has_value(item, "created_by", user) ||
-            has_value(item, "kind", "login"))
+        if (!is_created_by(item, user) || api_flag(item, "ends_with_creator"))
             continue;
-        cli_warn("%s created the %s, which was not revoked.", user,
-                 describe_item(item).text);
+        cli_warn("The %s stays valid, because it may belong to another "
+                 "node's user %s.",
+                 describe_item(item).text, user);
         has_any = true;
     }
     warn_missing(list);
     if (has_any)
-        cli_warn(
-            "To revoke all that %s created, run `firn user rm --revoke %s`.",
-            user, shell_word(user).text);
+        cli_warn("To revoke all that any user %s created, run `firn user rm "
+                 "--revoke %s`.",
+                 user, shell_word(user).text);
 }
 
 void credentials_warn_unattributed(const json_t *list)

@@ -12,8 +12,19 @@ ERR_RESULT enum err credentials_get(struct cli *c, json_t **out,
 
 cmd_fn cmd_token_ls_cluster, cmd_token_rm_cluster, cmd_token_renew;
 
+/* If the removal of `user` revokes items of `list`, which may be NULL, name them and ask. With
+ * `is_by_name`, it revokes all items of a creator of that name. ERR_CANCELLED */
+ERR_RESULT enum err credentials_confirm_removal(const json_t *list,
+                                                const char *user,
+                                                bool is_by_name,
+                                                struct errmsg *em);
+
+/* Name the items of `list`, which may be NULL, that have ended with `user`. */
+void credentials_note_ended(const struct cli *c, const json_t *list,
+                            const char *user);
+
 /* Warn about the items of `list`, which may be NULL, that outlast the removal of `user`. */
-void credentials_warn_created(const json_t *list, const char *user);
+void credentials_warn_remaining(const json_t *list, const char *user);
 
 /* Warn about the items of `list`, which may be NULL, that any user may have created. */
 void credentials_warn_unattributed(const json_t *list);

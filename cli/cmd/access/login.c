@@ -11,6 +11,7 @@
 #include "cli/cmd/access/cluster_logins.h"
 #include "cli/cmd/access/credentials.h"
 #include "cli/cmd/access/login.h"
+#include "cli/util/confirm.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
 
@@ -397,39 +398,53 @@ static enum err cmd_user_ls(struct cli *c, const struct opts *o,
     return e;
 }
 
-static enum err remove_user(struct cli *c, const char *name, struct errmsg *em)
+/* `list` has the tokens and invitations, or is NULL. */
+static enum err remove_user(struct cli *c, const struct opts *o,
+                            const char *name, const json_t *list,
+                            struct errmsg *em)
 {
     struct thing t = {
         .method = "DELETE", .prefix = USERS_PATH "/", .name = name};
     json_auto_t *reply = NULL;
-    enum err e = thing_call(c, &t, NULL, &reply, em);
+    enum err e = ERR_OK;
 
+    if (confirm_is_needed(o))
+        e = credentials_confirm_removal(list, name, opts_has(o, "revoke"), em);
+    if (e == ERR_OK)
+        e = thing_call(c, &t, NULL, &reply, em);
+    if (e == ERR_OK)
+        credentials_note_ended(c, list, name);
     cluster_logins_warn(reply);
     return e;
 }
 
-/* The list comes first, because the removal may end the caller's own login. */
+/* The list comes first, because the removal may end the caller's own login. Without the list, only a
+ * command that has nobody to ask continues. */
 static enum err remove_and_warn(struct cli *c, const struct opts *o,
                                 const char *name, struct errmsg *em)
 {
     json_auto_t *list = NULL;
     struct errmsg why = {0};
-    enum err listed = credentials_get(c, &list, &why);
-    enum err e = remove_user(c, name, em);
+    enum err e, listed = credentials_get(c, &list, &why);
 
+    if (listed != ERR_OK && confirm_is_needed(o)) {
+        *em = why;
+        return listed;
+    }
+    e = remove_user(c, o, name, list, em);
     if (e != ERR_OK)
         return e;
     if (listed != ERR_OK)
-        cli_warn("The tokens and invitations that %s created stay valid, and "
-                 "could not be listed.\n%s",
+        cli_warn("The tokens and invitations that %s created could not be "
+                 "listed.\n%s",
                  name, why.text);
-    credentials_warn_created(list, name);
+    credentials_warn_remaining(list, name);
     credentials_warn_unattributed(list);
     return ERR_OK;
 }
 
-/* The revocation follows the removal, after which the user can create nothing. An earlier run may have
- * removed the user. */
+/* The revocation by name follows the removal, after which the user can create nothing. An earlier run
+ * may have removed the user. */
 static enum err remove_and_revoke(struct cli *c, const struct opts *o,
                                   const char *name, struct errmsg *em)
 {
@@ -437,7 +452,7 @@ static enum err remove_and_revoke(struct cli *c, const struct opts *o,
     enum err revoked, e = credentials_get(c, &list, em);
 
     if (e == ERR_OK)
-        e = remove_user(c, name, em);
+        e = remove_user(c, o, name, list, em);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
     revoked = credentials_revoke_created(c, name, em);
@@ -475,7 +490,8 @@ static const struct opt passwd_options[] = {
 
 static const struct opt user_rm_options[] = {
     {"revoke", 0, NULL, OPT_NOTHING,
-     "also revoke the user's tokens and invitations"},
+     "revoke by the creator's name, on all members"},
+    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
 };
 
@@ -489,13 +505,14 @@ static const struct cmd user_subcommands[] = {
      .synopsis = "NAME...",
      .summary = "remove users",
      .help =
-         "Remove users and end their logins immediately. When no user is\n"
-         "left, local access no longer requires a login, unless the cluster\n"
-         "has had a user.\n"
+         "Remove users, end their logins, and revoke the tokens and\n"
+         "invitations that they have created. On a terminal, the command\n"
+         "lists those and asks first. When no user is left, local access no\n"
+         "longer requires a login, unless the cluster has had a user.\n"
          "\n"
-         "The command names the tokens and invitations that the user has\n"
-         "created on any member. They stay valid unless you give --revoke,\n"
-         "which also works after the user was removed.",
+         "For a local user, only what was created on this node is revoked.\n"
+         "--revoke covers every creator of that name on all members, and also\n"
+         "works after the user was removed.",
      .options = user_rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -183,6 +183,11 @@ static enum err change_set(struct logins_job *j, bool has_majority)
     if (!j->change.is_by_password &&
         !caller_is_valid(j->job.daemon->api, &j->listen, &j->job.caller)) {
         refuse_job(j, PROBLEM_CLUSTER_ACCESS, "Your login was revoked.");
+    } else if (j->change.action == ACCESS_REVOKE &&
+               value->kind == CREDENTIAL_USER) {
+        e = cluster_access_remove_user(k, credential_name(value));
+        j->is_changed = e != ERR_NOT_FOUND;
+        return j->is_changed ? e : ERR_OK;
     } else if (j->change.action == ACCESS_REVOKE) {
         j->is_changed =
             credentials_revoke(s, value->kind, credential_name(value));

@@ -12,6 +12,7 @@
 #include "server/daemon.h"
 #include "server/findings/findings.h"
 #include "server/fleet/access/cluster_access.h"
+#include "server/fleet/access/created.h"
 #include "server/fleet/access/inventory.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/modules.h"
@@ -91,11 +92,12 @@ static json_t *describe_item(struct daemon *d,
 
     return json_merge(
         json_token(t),
-        json_pack("{s:o, s:s, s:o, s:s?, s:o, s:o}", "id", json_hash(&item->id),
-                  "kind", kind, "node",
+        json_pack("{s:o, s:s, s:o, s:s?, s:o, s:b, s:o}", "id",
+                  json_hash(&item->id), "kind", kind, "node",
                   t->is_cluster ? json_null() : json_node_id(&item->node),
                   "node_name", t->is_cluster ? NULL : node, "created_by",
-                  json_text(t->created_by), "error",
+                  json_text(t->created_by), "ends_with_creator",
+                  created_ends_with_user(d->api, item), "error",
                   describe_obstacle(item->obstacle, node)));
 }
 

@@ -167,6 +167,7 @@ static void add_cluster_token(struct call *c, const struct access_token *t,
         reply_failure(c, ERR_EXISTS, t);
     } else if (call_check_cluster_login(c)) {
         change.value.token.token.created_ms = clock_wall_ms();
+        change.value.token.token.is_from_here = true;
         access_make_cluster_secret(change.text, &change.value.token.hash);
         call_name_object(c, t->name);
         call_name_change(c, "cluster");

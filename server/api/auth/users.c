@@ -13,6 +13,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/shell.h"
 #include "base/workers.h"
@@ -23,6 +24,10 @@
 #include "server/auth/throttle.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
+#include "server/daemon.h"
+#include "server/fleet/access/cluster_access.h"
+#include "server/fleet/access/created.h"
+#include "server/fleet/modules.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -516,7 +521,7 @@ static enum err save_password(struct call *c, const struct password_job *p)
     return e;
 }
 
-/* Makes a check of a user and the change that depends on it one step among the HTTP threads. */
+/* Makes a check of a user and the change that depends on it one step among the HTTP threads and the loop. */
 static pthread_mutex_t change_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* Saving a new password also saves the role and rules from before the password check. It must not
@@ -735,13 +740,13 @@ void handle_user_list(struct call *c)
     free(list);
 }
 
-/* Find the user that the path names. Returns `etag`, or NULL if there is no such user. */
-static const char *find_user_etag(struct call *c, struct user *u,
-                                  char etag[static ETAG_MAX])
+/* Returns `etag`, or NULL if there is no such user. */
+static const char *find_user_etag(struct api *api, const char *name,
+                                  struct user *u, char etag[static ETAG_MAX])
 {
     char hash[PASSWORD_HASH_SIZE];
 
-    if (!users_find(access_users(api_access(c->api)), c->args[0], u, hash))
+    if (!users_find(access_users(api_access(api)), name, u, hash))
         return NULL;
     snprintf(etag, ETAG_MAX, "\"%s@%" PRIu64 "\"", u->role, u->changed_ms);
     return etag;
@@ -752,7 +757,7 @@ void handle_user_get(struct call *c)
     char etag[ETAG_MAX];
     struct user u;
 
-    if (find_user_etag(c, &u, etag) == NULL) {
+    if (find_user_etag(c->api, c->args[0], &u, etag) == NULL) {
         reply_problem(c, PROBLEM_USER_NOT_FOUND, "%.100s", c->args[0]);
         return;
     }
@@ -767,9 +772,10 @@ static void change_user_if(struct call *c, call_fn *change)
     struct user u;
 
     pthread_mutex_lock(&change_lock);
-    if (call_check(c, find_user_etag(c, &u, etag))) {
+    if (call_check(c, find_user_etag(c->api, c->args[0], &u, etag))) {
         change(c);
-        if (!c->is_waiting && find_user_etag(c, &u, etag) != NULL)
+        if (!c->is_waiting &&
+            find_user_etag(c->api, c->args[0], &u, etag) != NULL)
             reply_etag(c, etag, ETAG_COMPLETE);
     }
     pthread_mutex_unlock(&change_lock);
@@ -893,31 +899,100 @@ void handle_user_put(struct call *c)
         call_run(c, SUBJECT_NODE, finish_user_put);
 }
 
+/* ---- removing a user ----------------------------------------------------*/
+
+/* A local user is removed on the loop, where no invitation or token of the cluster can be created in the
+ * meantime. */
+struct removal_job {
+    struct http_job job;
+    char name[USER_NAME_SIZE];
+};
+
+/* The user is removed last, so that the request can be repeated after an error or a crash. */
+static enum err remove_local_user(struct daemon *d, const char *name)
+{
+    struct cluster_access *k = d->fleet->access;
+    enum err e;
+
+    if (disk_is_stalled())
+        return ERR_TIMEOUT; /* the writes would block the loop */
+    e = created_revoke_invitations(d->node, name, CREATED_HERE);
+    if (e == ERR_OK && d->node->cluster.now != NULL)
+        e = cluster_publish(d->node);
+    if (e == ERR_OK && k != NULL)
+        e = created_revoke_tokens(d->api, cluster_access_set(k), name,
+                                  CREATED_HERE);
+    if (e == ERR_OK && k != NULL)
+        e = cluster_access_commit(k);
+    if (e == ERR_OK)
+        e = access_remove_user(api_access(d->api), name);
+    if (e == ERR_OK)
+        log_info(LOG_HTTP, "user \"%s\" was removed", name);
+    return e;
+}
+
+static void on_removal_sent(bool has_majority, void *arg)
+{
+    job_finish(arg, ERR_OK);
+}
+
+static size_t count_cluster_logins(struct cluster_access *k)
+{
+    return k != NULL ? cluster_access_set(k)->valid : 0;
+}
+
+static void run_removal(void *arg)
+{
+    struct removal_job *j = arg;
+    struct daemon *d = j->job.daemon;
+    const size_t before = count_cluster_logins(d->fleet->access);
+    enum err e = ERR_NOT_FOUND;
+    const char *found;
+    char etag[ETAG_MAX];
+    struct user u;
+
+    job_clear_timeout(&j->job);
+    pthread_mutex_lock(&change_lock);
+    found = find_user_etag(d->api, j->name, &u, etag);
+    if (job_check(&j->job, found) && found != NULL && !u.is_cluster)
+        e = remove_local_user(d, j->name);
+    pthread_mutex_unlock(&change_lock);
+    api_check_logins(d->api);
+    if (e == ERR_OK && count_cluster_logins(d->fleet->access) < before)
+        cluster_access_sync(d->fleet->access, on_removal_sent, j);
+    else
+        job_finish(&j->job, e);
+}
+
+static void finish_removal(struct call *c)
+{
+    const struct removal_job *j = c->job;
+
+    if (j->job.err == ERR_NOT_FOUND)
+        reply_problem(c, PROBLEM_USER_NOT_FOUND, "%s", j->name);
+    else if (j->job.err != ERR_OK)
+        reply_err(c, j->job.err, SUBJECT_NODE, NULL);
+    else
+        reply_no_content(c);
+}
+
 static void remove_user(struct call *c)
 {
-    struct access *access = api_access(c->api);
     struct access_change change = {.action = ACCESS_REVOKE,
                                    .value.kind = CREDENTIAL_USER,
                                    .finish = reply_access_change};
     struct user_record *old = &change.value.user;
-    enum err e;
+    struct removal_job *j;
 
-    if (users_find(access_users(access), c->args[0], &old->user, old->hash) &&
-        old->user.is_cluster) {
+    if (!users_find(access_users(api_access(c->api)), c->args[0], &old->user,
+                    old->hash)) {
+        reply_problem(c, PROBLEM_USER_NOT_FOUND, "%.100s", c->args[0]);
+    } else if (old->user.is_cluster) {
         call_name_change(c, "cluster");
         call_change_access(c, &change);
-        return;
-    }
-    e = users_remove(access_users(access), c->args[0]);
-    if (e == ERR_OK)
-        e = access_end_logins(access, c->args[0], NULL);
-    if (e == ERR_NOT_FOUND) {
-        reply_problem(c, PROBLEM_USER_NOT_FOUND, "%.100s", c->args[0]);
-    } else if (e != ERR_OK) {
-        reply_err(c, e, SUBJECT_NODE, NULL);
-    } else {
-        log_info(LOG_HTTP, "user \"%s\" was removed", c->args[0]);
-        reply_no_content(c);
+    } else if ((j = call_job(c, sizeof *j, run_removal, NULL)) != NULL) {
+        memcpy(j->name, old->user.name, sizeof j->name);
+        call_run_any(c, finish_removal);
     }
 }
 

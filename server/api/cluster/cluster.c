@@ -16,6 +16,7 @@
 #include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/api/status/node.h"
+#include "server/daemon.h"
 #include "server/findings/member_status.h"
 #include "server/fleet/holds/loss.h"
 #include "server/fleet/kv/kv.h"
@@ -38,6 +39,7 @@ struct cluster_job {
     /* The result of invite, or the input of join: a code that may be part of a command. */
     char code[2 * JOIN_CODE_SIZE];
     struct invitation_terms terms;
+    struct addr listen;      /* input of invite */
     bool keeps_invitations;  /* input of remove */
     bool needs_drain;        /* input of remove */
     bool returns_report;     /* input of join and leave */
@@ -273,6 +275,13 @@ static void invite_run(void *arg)
 
     if (!require_permanent(job, "create invitations"))
         return;
+    /* The removal of the caller's user would have missed this invitation. */
+    if (!caller_is_valid(job->job.daemon->api, &job->listen,
+                         &job->job.caller)) {
+        err_set(&job->job.em, "Your access was revoked.");
+        job_finish(&job->job, ERR_AUTH);
+        return;
+    }
     e = cluster_invite(n, &job->terms, &job->addrs, job->code, &job->job.em);
     job->needs_this_node =
         e == ERR_OK && job->terms.is_reusable && job->addrs.len == 0 &&
@@ -906,6 +915,7 @@ void handle_invitation_add(struct call *c)
         json_in_refuse(&in, "replace",
                        "only an invitation for consumers can replace hosts");
     read_addresses(&in, &job->addrs);
+    job->listen = *c->listen;
     call_get_creator(c, job->terms.created_by);
     job->terms.expires_ms = clock_wall_ms() + seconds * 1000;
     if (json_in_end(&in))

@@ -7,13 +7,16 @@
 #include "server/fleet/access/cluster_access.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
 #include "base/rng.h"
+#include "server/fleet/access/created.h"
 #include "server/fleet/access/inventory.h"
 #include "server/fleet/release/reports.h"
 #include "server/http/server.h"
@@ -137,6 +140,15 @@ static void apply_remote(struct cluster_access *k)
     access_report_read_address(&k->own, k->api);
 }
 
+/* `c` may be NULL. */
+static bool is_accepted_user(const struct cluster_access *k,
+                             const struct credential *c)
+{
+    return c != NULL && c->kind == CREDENTIAL_USER &&
+           k->node->config->http_cluster_logins &&
+           c == credentials_find(&k->set, c->kind, credential_name(c));
+}
+
 static enum err apply_logins(struct cluster_access *k, bool is_saved)
 {
     const struct user_record *users[USERS_MAX];
@@ -156,8 +168,7 @@ static enum err apply_logins(struct cluster_access *k, bool is_saved)
             continue;
         if (c->kind == CREDENTIAL_TOKEN)
             tokens[logins.tokens_len++] = &c->token;
-        else if (c->kind == CREDENTIAL_USER && logins.users_len < USERS_MAX &&
-                 c == credentials_find(&k->set, c->kind, credential_name(c)))
+        else if (logins.users_len < USERS_MAX && is_accepted_user(k, c))
             users[logins.users_len++] = &c->user;
     }
     return access_set_cluster(api_access(k->api), &logins);
@@ -239,6 +250,86 @@ void cluster_access_note_members(struct cluster_access *k)
                            !k->node->config->http_local_trust);
 }
 
+/* ---- removed users --------------------------------------------------------*/
+
+struct watched_user {
+    char name[USER_NAME_SIZE];
+    size_t removals; /* see credentials_count_removals() */
+};
+
+static enum err first_error(enum err first, enum err second)
+{
+    return first != ERR_OK ? first : second;
+}
+
+/* Revoke what these users have created, and commit. The set is saved last, so that a node that crashes
+ * in between learns of the removal again. An error stops none of the other revocations. */
+static enum err end_users(struct cluster_access *k,
+                          const struct watched_user *users, size_t len,
+                          enum created_reach of_invitations)
+{
+    enum err e = ERR_OK;
+
+    /* Tokens that have arrived with the removal may belong to a new user of that name, so this comes
+     * before the set is applied. */
+    for (size_t i = 0; i < len; i++) {
+        e = first_error(e, created_revoke_tokens(k->api, &k->set, users[i].name,
+                                                 CREATED_ANYWHERE));
+        e = first_error(e, created_revoke_invitations(k->node, users[i].name,
+                                                      of_invitations));
+    }
+    e = first_error(e, apply_logins(k, false));
+    for (size_t i = 0; i < len; i++)
+        e = first_error(
+            e, access_revoke_created(api_access(k->api), users[i].name));
+    e = first_error(e, cluster_publish(k->node));
+    return first_error(e, cluster_access_commit(k));
+}
+
+enum err cluster_access_remove_user(struct cluster_access *k, const char *name)
+{
+    struct watched_user user = {0};
+    enum err e = credentials_remove_user(&k->set, name);
+
+    if (e == ERR_NOT_FOUND)
+        return e;
+    snprintf(user.name, sizeof user.name, "%s", name);
+    return first_error(e, end_users(k, &user, 1, CREATED_ANYWHERE));
+}
+
+/* List the users of the cluster that this node accepts. */
+static size_t watch_users(const struct cluster_access *k,
+                          struct watched_user out[static USERS_MAX])
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < k->set.len && len < USERS_MAX; i++) {
+        const struct credential *c = k->set.at[i].value;
+
+        if (!is_accepted_user(k, c))
+            continue;
+        memcpy(out[len].name, c->user.user.name, USER_NAME_SIZE);
+        out[len].removals = credentials_count_removals(&k->set, out[len].name);
+        len++;
+    }
+    return len;
+}
+
+/* Commit a merge, before which watch_users() has listed `users`. Invitations of other members may
+ * belong to a new user of the same name, so they are left to those members. */
+static enum err commit_merge(struct cluster_access *k,
+                             struct watched_user *users, size_t len)
+{
+    size_t removed = 0;
+
+    for (size_t i = 0; i < len; i++)
+        if (credentials_count_removals(&k->set, users[i].name) >
+            users[i].removals)
+            users[removed++] = users[i];
+    return removed > 0 ? end_users(k, users, removed, CREATED_HERE)
+                       : cluster_access_commit(k);
+}
+
 /* ---- the state of members -------------------------------------------------*/
 
 /* NULL: out of memory. */
@@ -293,13 +384,15 @@ bool cluster_access_is_current(struct cluster_access *k,
 static enum err merge_from(struct cluster_access *k, const struct node_id *peer,
                            struct cursor *c)
 {
-    enum err e, saved;
+    struct watched_user users[USERS_MAX];
+    size_t len;
+    enum err e;
 
     if (!is_holder(k, peer) || !node_is_member(k->node, &k->node->key.id))
         return ERR_ACCESS;
+    len = watch_users(k, users);
     e = credentials_merge(&k->set, view_of(k, &k->node->key.id), c);
-    saved = cluster_access_commit(k);
-    return e != ERR_OK ? e : saved;
+    return first_error(e, commit_merge(k, users, len));
 }
 
 /* A holder may change tokens only where it could make itself an admin anyway. It sends a renewal only

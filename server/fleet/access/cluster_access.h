@@ -33,6 +33,12 @@ struct credentials *cluster_access_set(struct cluster_access *k);
  * ERR_IO, ERR_NO_SPACE, ERR_ACCESS, ERR_NOMEM */
 ERR_RESULT enum err cluster_access_commit(struct cluster_access *k);
 
+/* Remove a user of the cluster, revoke what the user has created, and commit. The other members revoke
+ * their local tokens when they receive the set. ERR_NOT_FOUND; other errors leave the removal in effect,
+ * as for cluster_access_commit(). */
+ERR_RESULT enum err cluster_access_remove_user(struct cluster_access *k,
+                                               const char *name);
+
 /* Exchange the set with the full, permanent members that are online, and send it to the other online
  * members that lack a change. `done` runs once, perhaps inside the call, and within about five
  * seconds. `has_majority`: most of the full, permanent members took part. */

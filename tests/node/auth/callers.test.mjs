@@ -344,6 +344,11 @@ test('running calls end with their login', async (t) => {
       assert.equal((await client(node, headers)('DELETE', '/session')).status, 204)],
     'a new password and role': [() => session('ben'), () => setUser('ben', 'viewer')],
     'a removed user': [() => session('cleo'), () => node.admin('DELETE', '/users/cleo')],
+    'a token of a removed user': [async () => {
+      await setUser('emil', 'admin');
+      const login = client(node, bearer((await logIn('emil', { machine: 'laptop' })).body.token));
+      return bearer((await login('POST', '/tokens', { json: { name: 'job', scopes: ['operator'] } })).body.token);
+    }, () => node.admin('DELETE', '/users/emil')],
   };
   for (const [name, [begin, end]] of Object.entries(endings)) {
     await t.test(name, async () => {

@@ -1,7 +1,7 @@
 // The tokens and invitations of all nodes: their list, a user's departure, and renewals.
 
 import assert from 'node:assert/strict';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -9,7 +9,7 @@ import { code, lines } from '../lib/cli.mjs';
 import { admit, formCluster, startNode, untilNodes } from '../lib/cluster.mjs';
 import { PASSWORD } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const DAY_S = 86400;
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
@@ -19,6 +19,14 @@ const passwd = (node, ...args) => node.succeed(['passwd', '--cluster', ...args],
 const findings = async (node, pattern) => (await get(node, '/findings')).items.filter((it) => pattern.test(it.code));
 const daysLeft = ({ expires }) => Math.round((Date.parse(expires) - Date.now()) / 1000 / DAY_S);
 const untilListed = (node) => until('all nodes respond', async () => (await get(node, '/credentials')).missing.length === 0);
+const logIn = async (node, user) => (await node.api('POST', '/session', { json: { user, password: PASSWORD, machine: 'pc' } })).token;
+const create = async (node, token, json) =>
+  (await node.api('POST', '/tokens', { ...bearer(token), json: { scopes: ['admin'], ...json } })).token;
+const invite = (node, token, json) => node.api('POST', '/cluster/invitations', { ...bearer(token), json });
+/** A request with the token itself could be aborted by the revocation. */
+const untilRevoked = (node, name) =>
+  until(`${name} is revoked`, async () => (await get(node, '/tokens')).items.every((it) => it.name !== name));
+const invitationsOn = async (node) => (await get(node, '/cluster/invitations')).items.filter((it) => !it.used_by).map((it) => it.id);
 
 /** A node whose commands run as its owner. */
 async function start(t, name, options) {
@@ -54,13 +62,10 @@ test('the tokens and invitations of a cluster', async (t) => {
 
   await t.test('one list has the creators, and the last use on any member', async () => {
     await passwd(a, 'anna', '--role', 'admin');
-    const create = async (node, token, json) =>
-      (await node.api('POST', '/tokens', { ...bearer(token), json: { scopes: ['admin'], ...json } })).token;
-    const login = await b.api('POST', '/session', { json: { user: 'anna', password: PASSWORD, machine: 'pc' } });
-    made.laptop = await create(b, login.token, { name: 'laptop' });
+    made.laptop = await create(b, await logIn(b, 'anna'), { name: 'laptop' });
     made.ci = await create(b, made.laptop, { name: 'ci', cluster: true, expires_s: DAY_S });
     made.spare = await create(c, made.ci, { name: 'spare' });
-    await c.api('POST', '/cluster/invitations', { ...bearer(made.ci), json: { reusable: true, consumer: true } });
+    await invite(c, made.ci, { reusable: true, consumer: true });
     made.onHost = await host.quiet('token', 'new', 'kept');
     assert.deepEqual((await list()).map((it) => [it.name, it.node_name, it.created_by, it.used !== null]), [
       ['kept', 'b', '(owner)', false], ['anna@pc', 'b', 'anna', true], ['laptop', 'b', 'anna', true],
@@ -94,22 +99,91 @@ test('the tokens and invitations of a cluster', async (t) => {
     await until('c has the renewal', async () => daysLeft((await get(c, '/tokens')).items.find((it) => it.cluster)) === 50);
   });
 
-  await t.test('a departure revokes all that the user created, and names an offline member', async () => {
-    await c.stop();
-    assert.match((await a.succeed(['user', 'rm', 'anna'])).err,
-      /token laptop on b.*token ci of the cluster.*invitation for consumers.*tokens of c are not included.*--revoke anna/s);
-    assert.ok(await accepts(b, made.laptop));
-    await a.fails(['user', 'rm', 'anna', '--revoke'], code.failed, /tokens of c .*may remain valid/s);
-    assert.deepEqual([await accepts(b, made.laptop), await accepts(b, made.ci), await accepts(b, kept)], [false, false, true]);
-    assert.deepEqual((await get(b, '/audit?action=revokeCredentials')).items.map((it) => [it.address, it.object]), [[a.id, 'laptop']]);
+  const backup = tempDir(t);
+  const FILES = ['cluster-access', 'tokens', 'token-creators'];
+  const names = async () => (await list()).map((it) => it.name);
 
+  await t.test('a new password and a refusal at the terminal revoke nothing', async () => {
+    await a.succeed(['passwd', 'anna', '--cluster'], { input: 'another password\n' });
+    const { code: exit, screen } = await a.terminal(['user', 'rm', 'anna'], { input: 'n\n' });
+    assert.match(screen,
+      /Removing anna revokes.*token laptop on b.*token ci of the cluster.*token spare on c.*invitation for consumers.*anna was not removed/s);
+    assert.notEqual(exit, 0);
+    assert.deepEqual(await names(), ['kept', 'laptop', 'ci', 'spare', 'invitation for consumers']);
+  });
+
+  await t.test('a departure revokes all that the user created, also on an offline member', async () => {
+    await c.stop();
+    for (const name of FILES) cpSync(join(c.dir, name), join(backup, name));
+    await passwd(a, 'anna');
+    assert.match((await a.succeed(['user', 'rm', 'anna'])).err,
+      /Revoked the token laptop on b.*token ci of the cluster.*invitation for consumers.*not confirmed on c/s);
+    assert.deepEqual([await accepts(b, made.laptop), await accepts(b, made.ci), await accepts(b, kept)], [false, false, true]);
+    await until('b knows no invitation', async () => (await invitationsOn(b)).length === 0);
+    await a.fails(['user', 'rm', 'anna', '--revoke'], code.failed, /tokens of c .*may remain valid/s);
+
+    // Until c learns of the removal, the token works there.
+    await Promise.all([a.kill9(), b.kill9()]);
     await restart(c);
-    await until('c reports the token', async () => (await findings(c, /token_orphaned/))[0]?.subject === 'spare');
+    const late = await create(c, made.spare, { name: 'late' });
+    await invite(c, late, { reusable: true });
+    await Promise.all([restart(a), restart(b)]);
+    await untilRevoked(c, 'late');
+    for (const token of [late, made.spare, made.ci]) assert.equal(await accepts(c, token), false);
+    assert.equal(await accepts(b, made.laptop), false);
     await untilListed(a);
-    await a.succeed(['user', 'rm', 'anna', '--revoke']);
-    assert.deepEqual([await accepts(c, made.spare), await accepts(c, made.ci), await findings(c, /token_orphaned/)], [false, false, []]);
-    assert.deepEqual((await list()).map((it) => it.name), ['kept']);
+    await until('only the token of the owner is left', async () => `${await names()}` === 'kept');
     await a.fails(['user', 'rm', 'anna', '--revoke'], code.notFound, /anna/);
+  });
+
+  await t.test('a restored member revokes the tokens of a removed user, but not those of her namesake', async () => {
+    await c.stop();
+    for (const name of FILES) cpSync(join(backup, name), join(c.dir, name));
+    await passwd(a, 'anna', '--role', 'admin');
+    const fresh = await create(a, await logIn(a, 'anna'), { name: 'fresh', cluster: true });
+    const { id } = await invite(a, fresh, { reusable: true });
+    await restart(c);
+    await until('c accepts the new token', () => accepts(c, fresh));
+    await untilRevoked(c, 'spare');
+    const local = await create(c, fresh, { name: 'local' });
+    await c.kill9();
+    await restart(c);
+    await untilListed(a);
+    await a.succeed(['passwd', 'anna', '--cluster'], { input: 'another password\n' });
+    assert.deepEqual([await accepts(c, local), await accepts(a, fresh), await invitationsOn(c)], [true, true, [id]]);
+    await b.api('DELETE', '/users/anna', bearer(fresh));
+    assert.deepEqual(await names(), ['kept']);
+  });
+
+  await t.test('the removal of a local user spares the namesake on another member', async () => {
+    const of = {};
+    for (const [name, node] of Object.entries({ a, b })) {
+      await node.succeed(['passwd', 'ben', '--role', 'admin'], { input: `${PASSWORD}\n` });
+      const local = await create(node, await logIn(node, 'ben'), { name: `local-${name}` });
+      of[name] = { local, shared: await create(node, local, { name: `shared-${name}`, cluster: true }),
+        invitation: (await invite(node, local, {})).id };
+    }
+    await a.kill9();
+    await restart(a);
+    for (const node of [a, b]) await untilListed(node);
+    const { code: exit, screen } = await a.terminal(['user', 'rm', 'ben'], { input: 'y\n' });
+    assert.equal(exit, 0, screen);
+    assert.match(screen, /invitations:\s+token local-a on a \S+\s+token shared-a of the cluster \S+\s+invitation for one member on a \S+\s+Continue/);
+    assert.match(screen, /local-b on b \S+ stays valid.*shared-b.*stays valid.*on b \S+ stays valid.*--revoke ben/s);
+    assert.deepEqual([await accepts(a, of.a.local), await accepts(b, of.a.shared), await accepts(b, of.b.local), await accepts(a, of.b.shared)],
+      [false, false, true, true]);
+    await untilEqual(() => invitationsOn(b), [of.b.invitation]);
+
+    await create(a, of.b.shared, { name: 'orphan' });
+    assert.equal((await findings(a, /token_orphaned/))[0].subject, 'orphan');
+    const forced = await a.terminal(['user', 'rm', 'ben', '--revoke', '--yes']);
+    assert.equal(forced.code, 0, forced.screen);
+    assert.deepEqual(await names(), ['kept']);
+    assert.deepEqual((await get(b, '/audit?action=revokeCredentials')).items.map((it) => [it.address, it.object]).sort(),
+      [[a.id, 'ben@pc'], [a.id, 'local-b']]);
+    const own = await create(b, await logIn(b, 'ben'), { name: 'own' });
+    await b.api('DELETE', '/users/ben', bearer(own));
+    assert.equal(await accepts(b, own), false);
   });
 
   await t.test('a member without a majority renews only its own tokens', async () => {

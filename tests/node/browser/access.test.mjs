@@ -289,7 +289,8 @@ test('the page creates and changes users and tokens of the cluster', { skip: mis
   await press('More for anna');
   await page.getByRole('menuitem', { name: 'Remove…' }).click();
   await dialog.getByText('token laptop on').waitFor();
-  await dialog.getByLabel('Revoke them').check();
+  assert.match(await dialog.innerText(), /which will be revoked:\s+token laptop on/);
+  assert.equal(await dialog.getByRole('checkbox').count(), 0);
   await press('Remove user', dialog);
   await dialog.waitFor({ state: 'hidden' });
   assert.equal((await node.call('GET', '/api/v1/node', { headers: { authorization: `Bearer ${token}` } })).status, 401);

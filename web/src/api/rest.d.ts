@@ -45,7 +45,7 @@ declare namespace Rest {
   type RegistrationPut = { "address": string; "ttl_s"?: number | null };
   type ClusterNode = { "id": NodeId; "name": string; "self": boolean; "connected": boolean; "linked": boolean; "address": string | null; "version": string | null; "labels": Record<string, string>; "free_bytes": number | null; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole; "consumer"?: MemberConsumer; "storage_problem"?: MemberStorageProblem; "state_unknown"?: MemberStateUnknown; "labels_unknown"?: boolean };
   type Creator = string | null;
-  type Credential = { "id": string; "kind": "token" | "login" | "invitation"; "name": string; "node": string | null; "node_name": string | null; "created_by": Creator; "scopes": (Scope)[]; "rules"?: NameRules; "created": Time; "expires": string | null; "used": string | null; "cluster"?: boolean; "anonymous"?: boolean | null; "error": string | null };
+  type Credential = { "id": string; "kind": "token" | "login" | "invitation"; "name": string; "node": string | null; "node_name": string | null; "created_by": Creator; "ends_with_creator": boolean; "scopes": (Scope)[]; "rules"?: NameRules; "created": Time; "expires": string | null; "used": string | null; "cluster"?: boolean; "anonymous"?: boolean | null; "error": string | null };
   type Credentials = { "items": (Credential)[]; "next"?: Next; "missing": ({ "id": string; "name": string; "reason": "no_response" | "refused" | "not_asked" })[]; "warning": string | null; "complete": boolean };
   type CredentialRevoke = { "id"?: string; "created_by"?: string };
   type CredentialRenew = { "id": string; "expires_s"?: number };

@@ -90,16 +90,21 @@ const addUser = (users) => ask({
   },
 });
 
-/** The tokens and invitations that outlast a user, with the field "revoke". @param {{ name: string }} props */
+/** @type {(items: Rest.Credential[]) => unknown} */
+const listOf = (items) => html`<ul>${items.map((it) => html`<li>${titleOf(it)}</li>`)}</ul>`;
+
+/** The tokens and invitations of a user, with the field "revoke" for those that would stay. @param {{ name: string }} props */
 function Created({ name }) {
   const loaded = useCredentials();
   if (!loaded.data || loaded.problem) return html`<${Pending} of=${loaded} what="the tokens" />`;
   const items = loaded.data.items.filter((it) => it.created_by === name && it.kind !== 'login');
+  const ending = items.filter((it) => it.ends_with_creator);
+  const staying = items.filter((it) => !it.ends_with_creator);
   return html`
-    ${items.length > 0 && html`
-      <p>${name} created these tokens and invitations, which stay valid unless they are revoked:</p>
-      <ul>${items.map((it) => html`<li>${titleOf(it)}</li>`)}</ul>
-      ${!isMe(name) && html`<${Check} name="revoke">Revoke them<//>`}`}
+    ${ending.length > 0 && html`<p>${name} created these tokens and invitations, which will be revoked:</p>${listOf(ending)}`}
+    ${staying.length > 0 && html`
+      <p>These stay valid, because they may belong to another node’s user ${name}:</p>${listOf(staying)}
+      ${!isMe(name) && html`<${Check} name="revoke">Revoke them too<//>`}`}
     ${missingNote(loaded.data)}`;
 }
 
