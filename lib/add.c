@@ -303,18 +303,21 @@ struct hash_call {
     bool opens_share;
 };
 
-/* Without a member list, only the program's own access.peers can restrict the readers, and a
- * ticket must not widen that setting. */
+/* Without a member list, a ticket must not widen the program's own access.peers. */
 enum err library_open_share(struct firn_node *node, const struct hash *id,
                             bool is_doc)
 {
+    struct node *n = node->engine;
     struct access_ticket t = {
         .id = *id, .is_doc = is_doc, .made_ms = clock_wall_ms()};
 
-    t.expires_ms = t.made_ms + ACCESS_TICKET_MS;
-    return node->engine->cluster.now != NULL
-               ? node_access_add_ticket(node->engine, &t)
-               : ERR_OK;
+    if (node_has_lasting_shares(n))
+        t.expires_ms = ACCESS_NEVER_MS;
+    else if (n->cluster.now != NULL)
+        t.expires_ms = t.made_ms + ACCESS_TICKET_MS;
+    else
+        return ERR_OK;
+    return node_access_add_ticket(n, &t);
 }
 
 /* Run it for the blob of this text. */

@@ -130,7 +130,7 @@ static void share_run(struct node_call *call)
     if (doc == NULL)
         return;
     id = share_id_of(doc);
-    e = doc_share(doc, c->may_write, NODE_ADDR_0_35, &c->ticket);
+    e = doc_share(doc, c->may_write, NODE_ADDR_0_35, &c->ticket, &call->em);
     if (e == ERR_OK)
         e = library_open_share(call->node, &id, true);
     call_finish(call, e);

@@ -73,7 +73,8 @@ static enum err read_wanted(struct blob_wish *w, const char *what,
 {
     struct ticket t;
 
-    *w = (struct blob_wish){.request = {.sources = w->sources}};
+    *w = (struct blob_wish){
+        .request = {.sources = w->sources, .is_bare_hash = true}};
     if (what == NULL || hash_parse(what, &w->request.hash) != ERR_OK) {
         enum err e =
             ticket_parse(what != NULL ? what : "", TICKET_BLOB, &t, em);
@@ -564,6 +565,8 @@ static enum err begin_pull(struct read_call *c)
     struct pull_config cfg = {.transfers = n->transfers,
                               .hash = r->wanted.request.hash,
                               .timeout_ms = r->timeout_ms,
+                              .is_bare_hash =
+                                  r->wanted.request.sources_len == 0,
                               .gone = on_gone,
                               .arg = r};
     enum err e = check_peers(n, &r->wanted.request, &c->call.em);

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/rng.h"
 #include "lib/firn_int.h"
 
 static const char *const defaults[][2] = {
@@ -101,18 +100,6 @@ static enum err read_setting(struct config *c, const char *text,
     return set(c, name, value + 1, em);
 }
 
-/* Without a secret the node would be a member of the cluster of all nodes that have
- * none. With one that nobody knows it is a member of no cluster. */
-static enum err invent_secret(struct config *c, struct errmsg *em)
-{
-    char secret[2 * 16 + 1];
-
-    snprintf(secret, sizeof secret, "%016llx%016llx",
-             (unsigned long long)rng_u64(), (unsigned long long)rng_u64());
-    c->is_alone = true;
-    return set(c, "cluster.secret", secret, em);
-}
-
 static enum err set_member_defaults(struct config *c,
                                     const struct members *list,
                                     struct errmsg *em)
@@ -145,11 +132,10 @@ static enum err choose_cluster(struct config *c, struct errmsg *em)
         e = cluster_file_load(&file, c->data_dir, &stored, em);
     if (e == ERR_OK)
         e = set_member_defaults(c, stored.members, em);
-    else if (e == ERR_NOT_FOUND)
-        e = invent_secret(c, em);
+    c->is_alone = e == ERR_NOT_FOUND;
     members_free(stored.members);
     explicit_bzero(&stored, sizeof stored);
-    return e;
+    return c->is_alone ? ERR_OK : e;
 }
 
 /* The program may change its directory later. */

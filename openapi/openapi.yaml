@@ -11336,6 +11336,7 @@ components:
         - node_ambiguous
         - doc_name_taken
         - doc_shared
+        - doc_not_shareable
         - doc_clock
         - too_many_docs
         - upload_not_found

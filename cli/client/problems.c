@@ -218,6 +218,8 @@ static const struct advice {
      "Check that the peer is running. `firn peer PEER` shows the latest error, "
      "and `firn connect PEER` retries."},
     {"doc_name_taken", HIDE, "Choose another name."},
+    {"doc_not_shareable", SHOW,
+     "Create a document with `firn docs new`, and share that one."},
     {"doc_shared", HIDE,
      "`firn docs rm DOC KEY` deletes keys from the document."},
     {"doc_clock", SHOW,

@@ -535,7 +535,7 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     if (d == NULL)
         return ERR_NOMEM;
     d->cfg = *cfg;
-    members_find_public(d);
+    members_find_lone(d);
     map_init(&d->by_id, sizeof(struct node_id), SIZE_MAX);
     map_init(&d->members, sizeof(struct node_id), 4096);
     map_init(&d->member_authors, sizeof(struct node_id), VALUES_MAX_AUTHORS);
@@ -718,6 +718,7 @@ void doc_get_info(const struct doc *doc, struct doc_info *out)
                           .name = doc->row.name,
                           .may_write = doc->may_write && !doc_is_limited(doc),
                           .is_shared = doc->shared != NULL,
+                          .has_saved_peers = doc->known_len > 0,
                           .created_ms = doc->row.created_ms,
                           .synced_ms = doc->row.synced_ms,
                           .contents_missing = doc->contents.by_hash.len};

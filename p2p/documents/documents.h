@@ -12,7 +12,8 @@
  * wants.
  *
  * Some documents belong to the cluster: every node with the same cluster secret
- * has them from its first start, without a ticket (docs_config.shared).
+ * has them from its first start, without a ticket (docs_config.shared). Without a secret,
+ * everybody can derive their keys, so those *lone* documents never leave the node.
  *
  * Thread: the loop, for every function and every callback. A callback runs
  * once, and never inside the call that it was given to. */
@@ -96,8 +97,6 @@ struct doc_access {
     const struct node_id *doc, *peer;
     bool is_write;
     bool is_shared; /* the document is one of the cluster's */
-    /* Every node without a cluster has the document, and the peer's address is public. */
-    bool is_beyond_lan;
     /* A ticket that this node has used, or a caller of doc_sync(), has named the peer. */
     bool is_chosen;
 };
@@ -115,7 +114,7 @@ struct docs_config {
     void *find_arg;
     const char *relay;          /* URL for tickets; borrowed. May be NULL */
     const char *keys_dir;       /* secrets, one file each; made when missing */
-    const char *cluster_secret; /* "": the cluster of nodes without a secret */
+    const char *cluster_secret; /* "": the node has no cluster */
     const struct docs_shared *shared; /* borrowed, and must outlive */
     size_t shared_len;                /* at most DOCS_MAX_SHARED */
     /* Create and join none of `shared`. Stored documents of former clusters stay protected. */
@@ -168,8 +167,8 @@ void docs_free(struct docs *d);
  * synced with: the cluster's documents, and those that it had before. */
 void docs_member(struct docs *d, const struct node_addr *peer, bool is_there);
 
-/* From now on this node belongs to the cluster with this secret ("": to that of nodes
- * without one), which is borrowed until the next call. Documents of the former cluster
+/* From now on this node belongs to the cluster with this secret ("": to none),
+ * which is borrowed until the next call. Documents of the former cluster
  * get another name and keep their entries. With `takes_along` these are also written
  * into the new ones, in the order of their keys. One call at a time; `done` may run
  * inside the call. Errors of the store. */
@@ -189,7 +188,7 @@ bool docs_is_consumer(const struct docs *d, const struct node_id *id);
 /* Is the local node a consumer, and `doc` a document of the cluster? */
 bool doc_is_limited(const struct doc *doc);
 
-/* Was this a document of a cluster that the node has left, or of the nodes without a cluster? */
+/* Was this a document of a cluster that the node has left, or of the time before its cluster? */
 bool doc_is_of_former_cluster(const struct doc *doc);
 
 /* ---- documents ---------------------------------------------------------*/
@@ -208,7 +207,7 @@ void docs_create(struct docs *d, const char *name, docs_done_fn *done,
 /* Join a document by a ticket of Firn or stock iroh, and sync at once. If the
  * node has the document already, the ticket can make it writable, and a `name`
  * other than "" renames it.
- *   ERR_PARSE, ERR_INVALID  the ticket, or the name
+ *   ERR_PARSE, ERR_INVALID  the ticket, or the name; a ticket of a lone document
  *   ERR_EXISTS              another document has this name */
 void docs_join(struct docs *d, const char *ticket, const char *name,
                docs_done_fn *done, void *arg);
@@ -231,19 +230,19 @@ struct doc *docs_next(const struct docs *d, size_t *it);
 /* Make a ticket with this node's addresses, for reading or for writing too. The
  * caller frees it. `layout` is that of the iroh version which is to read it
  * (ticket.h).
- *   ERR_ACCESS  this node may not write itself
+ *   ERR_ACCESS    this node may not write itself
+ *   ERR_CONFLICT  the ticket would not work; `em` says why
  *   ERR_NOMEM */
 ERR_RESULT enum err doc_share(const struct doc *doc, bool may_write,
-                              enum node_addr_layout layout, char **out);
-
-/* Does this node store the entries of a non-member that has joined with a write ticket? */
-bool doc_accepts_guest_writes(const struct doc *doc);
+                              enum node_addr_layout layout, char **out,
+                              struct errmsg *em);
 
 struct doc_info {
     struct node_id id;
     const char *name; /* "": none; borrowed */
     bool may_write;
-    bool is_shared;                 /* one of the cluster's */
+    bool is_shared;       /* one of the cluster's */
+    bool has_saved_peers; /* it has synced, or was joined by a ticket */
     uint64_t created_ms, synced_ms; /* wall clock; 0: never */
     size_t neighbors;          /* nodes on its topic, connected to this one */
     size_t syncing;            /* running syncs */
@@ -326,7 +325,6 @@ struct doc_sync_peer {
     uint64_t last_took_ms;
     uint64_t lag_us; /* from writing to arriving here, of its last live entry */
     char error[160]; /* of the last sync; "": none */
-    bool was_denied; /* that error: the peer lacks or withholds the document */
     bool was_withheld; /* that error: this node withholds it from the peer */
 };
 /* Fill at most `max`; returns how many there are. */

@@ -81,10 +81,9 @@ struct docs {
     size_t ranks_used; /* authors.c: auxiliaries of the default author, */
     size_t
         ranks_announced; /* and those that this process has announced in this cluster */
-    /* The cluster's documents of nodes without a secret. Their ids are known to
-     * everybody, also when this node belongs to another cluster now. */
-    struct node_id public_ids[DOCS_MAX_SHARED];
-    size_t public_len;
+    /* The lone documents, which stay in the store when the node enters a cluster. */
+    struct node_id lone_ids[DOCS_MAX_SHARED];
+    size_t lone_len;
     struct list waiting; /* struct partner: syncs above max_syncs */
     size_t syncing;
     bool is_turning; /* partners_turn() runs */
@@ -203,8 +202,8 @@ ERR_RESULT enum err members_make_docs(struct docs *d, struct errmsg *em);
 /* The configuration of a document of the cluster. NULL: `doc` is another document. */
 const struct docs_shared *members_get_shared(const struct doc *doc);
 
-/* Fill in public_ids. */
-void members_find_public(struct docs *d);
+/* Fill in lone_ids. */
+void members_find_lone(struct docs *d);
 
 /* All connected members have this document. */
 void members_add_to(struct doc *doc);
@@ -216,13 +215,15 @@ void members_neighbor(struct doc *doc, const struct node_id *id, bool is_up);
 /* Sync the cluster's documents with a random connected member. That member need not be a
  * neighbour, so entries also pass between the parts of a divided swarm. */
 void members_round(struct docs *d);
-/* Does this node (NULL: the local one) stay out of the document's gossip, as a light consumer? */
+/* Is this the id of a document that nodes have without a cluster? */
+bool members_is_lone(const struct docs *d, const struct node_id *doc);
+/* Does this node (NULL: the local one) stay out of the document's gossip? A light consumer does, and
+ * so does every node for a lone document. */
 bool members_skips_gossip(const struct doc *doc, const struct node_id *id);
 
-/* Ask docs_config.may_access. `remote` is NULL if the address was checked before. For
- * `is_chosen` see struct doc_access. */
+/* Ask docs_config.may_access. For `is_chosen` see struct doc_access. */
 bool members_may_read(const struct doc *doc, const struct node_id *peer,
-                      const struct addr *remote, bool is_chosen);
+                      bool is_chosen);
 bool members_may_write(const struct doc *doc, const struct node_id *peer);
 
 void members_clear(struct docs *d);

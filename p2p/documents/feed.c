@@ -46,7 +46,7 @@ static bool is_allowed(const struct doc_feed *f)
         return false;
     for (size_t i = 0; i < d->len; i++)
         if (d->at[i]->shared != NULL &&
-            !members_may_read(d->at[i], &f->peer, NULL, false))
+            !members_may_read(d->at[i], &f->peer, false))
             return false;
     return true;
 }

@@ -269,10 +269,9 @@ static void on_neighbor(struct gossip_topic *t, const struct node_id *peer,
     live_set_neighbor(arg, peer, is_up);
 }
 
-static bool is_welcome(const struct node_id *peer, const struct addr *remote,
-                       void *arg)
+static bool is_welcome(const struct node_id *peer, void *arg)
 {
-    return members_may_read(arg, peer, remote, partners_is_origin(arg, peer));
+    return members_may_read(arg, peer, partners_is_origin(arg, peer));
 }
 
 static bool may_publish(const struct node_id *peer, void *arg)

@@ -309,6 +309,11 @@ void docs_join(struct docs *d, const char *ticket, const char *name,
 
     if (e == ERR_OK)
         e = doc_ticket_parse(ticket, t, &em);
+    if (e == ERR_OK && members_is_lone(d, &t->doc)) {
+        err_set(&em, "the ticket names a shared document of a node without a "
+                     "cluster, which only that node can use");
+        e = ERR_INVALID;
+    }
     if (e == ERR_OK && doc_table_get(d, &t->doc) == NULL)
         e = check_room(d, &em);
     if (e != ERR_OK) {
@@ -328,13 +333,36 @@ void docs_join(struct docs *d, const char *ticket, const char *name,
     free(t);
 }
 
-enum err doc_share(const struct doc *doc, bool may_write,
-                   enum node_addr_layout layout, char **out)
+static enum err check_share(const struct doc *doc, bool may_write,
+                            struct errmsg *em)
 {
-    struct doc_ticket *t;
-
+    if (members_is_lone(doc->docs, &doc->row.id)) {
+        err_set(em,
+                "every node without a cluster knows the keys of %s, so it "
+                "stays on this node",
+                doc->row.name);
+        return ERR_CONFLICT;
+    }
     if (may_write && (!doc->may_write || doc_is_limited(doc)))
         return ERR_ACCESS;
+    if (may_write && (doc->shared != NULL || doc_is_of_former_cluster(doc))) {
+        err_set(em,
+                "only the members of its cluster may write %s, so it can be "
+                "shared only for reading",
+                doc->row.name);
+        return ERR_CONFLICT;
+    }
+    return ERR_OK;
+}
+
+enum err doc_share(const struct doc *doc, bool may_write,
+                   enum node_addr_layout layout, char **out, struct errmsg *em)
+{
+    enum err e = check_share(doc, may_write, em);
+    struct doc_ticket *t;
+
+    if (e != ERR_OK)
+        return e;
     t = calloc(1, sizeof *t);
     *out = malloc(DOC_TICKET_TEXT_SIZE);
     if (t == NULL || *out == NULL) {

@@ -15,18 +15,18 @@
 
 /* ---- connected members -------------------------------------------------*/
 
-static bool is_public(const struct docs *d, const struct node_id *doc)
+bool members_is_lone(const struct docs *d, const struct node_id *doc)
 {
-    for (size_t i = 0; i < d->public_len; i++)
-        if (node_id_equal(&d->public_ids[i], doc))
+    for (size_t i = 0; i < d->lone_len; i++)
+        if (node_id_equal(&d->lone_ids[i], doc))
             return true;
     return false;
 }
 
 bool members_skips_gossip(const struct doc *doc, const struct node_id *id)
 {
-    return (doc->shared != NULL || is_public(doc->docs, &doc->row.id)) &&
-           docs_is_consumer(doc->docs, id);
+    return members_is_lone(doc->docs, &doc->row.id) ||
+           (doc->shared != NULL && docs_is_consumer(doc->docs, id));
 }
 
 /* This node may have become a light consumer, or may have ceased to be one. */
@@ -52,11 +52,9 @@ void members_set_role(struct doc *doc)
 {
     enum gossip_role role = GOSSIP_OPEN;
 
-    /* A public document that is not shared remains from the time before this node joined its
-     * cluster. Two neighbours are enough for it. */
     if (is_leader(doc))
         role = GOSSIP_LEADER;
-    else if (doc->shared != NULL || is_public(doc->docs, &doc->row.id))
+    else if (doc->shared != NULL)
         role = GOSSIP_FOLLOWER;
     if (doc->live.topic != NULL)
         gossip_set_role(doc->live.topic, role);
@@ -131,18 +129,15 @@ static bool may_access(const struct doc *doc, struct doc_access a)
 
     a.doc = &doc->row.id;
     a.is_shared = doc->shared != NULL;
-    return cfg->may_access == NULL || cfg->may_access(&a, cfg->access_arg);
+    return !members_is_lone(doc->docs, a.doc) &&
+           (cfg->may_access == NULL || cfg->may_access(&a, cfg->access_arg));
 }
 
 bool members_may_read(const struct doc *doc, const struct node_id *peer,
-                      const struct addr *remote, bool is_chosen)
+                      bool is_chosen)
 {
-    bool is_beyond_lan = remote != NULL && !addr_is_local(remote) &&
-                         is_public(doc->docs, &doc->row.id);
-
-    return may_access(doc, (struct doc_access){.peer = peer,
-                                               .is_beyond_lan = is_beyond_lan,
-                                               .is_chosen = is_chosen});
+    return may_access(
+        doc, (struct doc_access){.peer = peer, .is_chosen = is_chosen});
 }
 
 /* See free_name(). */
@@ -162,11 +157,6 @@ bool doc_is_of_former_cluster(const struct doc *doc)
     return false;
 }
 
-static bool is_of_former_cluster(const struct doc *doc)
-{
-    return doc_is_of_former_cluster(doc) && !is_public(doc->docs, &doc->row.id);
-}
-
 bool members_may_write(const struct doc *doc, const struct node_id *peer)
 {
     struct partner *p = map_get(&doc->partners.by_id, peer);
@@ -177,19 +167,11 @@ bool members_may_write(const struct doc *doc, const struct node_id *peer)
         doc->shared != NULL
             ? may_access(doc,
                          (struct doc_access){.peer = peer, .is_write = true})
-            : !is_of_former_cluster(doc) || partners_is_origin(doc, peer);
+            : !doc_is_of_former_cluster(doc) || partners_is_origin(doc, peer);
 
     if (!is_allowed && p != NULL)
         p->was_denied = true;
     return is_allowed;
-}
-
-bool doc_accepts_guest_writes(const struct doc *doc)
-{
-    /* No node has this id, so it has the rights of an unknown non-member. */
-    static const struct node_id guest;
-
-    return members_may_write(doc, &guest);
 }
 
 void docs_check_access(struct docs *d)
@@ -295,13 +277,13 @@ const struct docs_shared *members_get_shared(const struct doc *doc)
     return NULL;
 }
 
-void members_find_public(struct docs *d)
+void members_find_lone(struct docs *d)
 {
     struct key key;
 
     for (size_t i = 0; i < d->cfg.shared_len && i < DOCS_MAX_SHARED; i++) {
         make_key("", d->cfg.shared[i].name, &key);
-        d->public_ids[d->public_len++] = key.id;
+        d->lone_ids[d->lone_len++] = key.id;
         key_wipe(&key);
     }
 }

@@ -450,7 +450,6 @@ static void count_sync(struct partner *p, const struct session_result *r)
     if (r->err == ERR_OK)
         s->last_ok_ms = s->last_ms;
     snprintf(s->error, sizeof s->error, "%s", r->error);
-    s->was_denied = r->err == ERR_NOT_FOUND;
     s->was_withheld = r->was_withheld;
     if (r->err == ERR_OK && r->refused > 0)
         describe_refused(s, r);

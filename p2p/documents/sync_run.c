@@ -117,7 +117,7 @@ static enum sync_refusal on_asked(struct session *s,
     session_remote(s, &remote);
     if (doc == NULL ||
         (doc->live.topic == NULL && !members_skips_gossip(doc, NULL)) ||
-        !members_may_read(doc, session_peer(s), &remote,
+        !members_may_read(doc, session_peer(s),
                           partners_is_origin(doc, session_peer(s))))
         return SYNC_NOT_FOUND;
     p = partner_get(doc, session_peer(s));
@@ -332,7 +332,6 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     struct sync_run *run = arg;
     const struct doc *doc = run->partner->doc;
     struct session_config cfg;
-    struct addr remote;
 
     run->dial = NULL;
     if (e == ERR_REFUSED && run->shares_conn && !doc->is_gone) {
@@ -347,8 +346,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     }
     if (e == ERR_OK) {
         /* A sync gives the peer our entries, whichever side has dialled. */
-        conn_remote(c, &remote);
-        if (!members_may_read(doc, conn_peer(c), &remote, run->is_chosen)) {
+        if (!members_may_read(doc, conn_peer(c), run->is_chosen)) {
             if (!run->shares_conn)
                 conn_close(c, 0, "");
             conn_unref(c);
@@ -462,8 +460,7 @@ void partner_cancel(struct partner *p)
 static void check_run_access(struct sync_run *run)
 {
     if (run != NULL && run->session != NULL &&
-        !members_may_read(run->partner->doc, &run->partner->id, NULL,
-                          run->is_chosen))
+        !members_may_read(run->partner->doc, &run->partner->id, run->is_chosen))
         session_cancel(run->session);
 }
 

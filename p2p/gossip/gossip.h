@@ -75,10 +75,9 @@ struct gossip_message {
 };
 
 struct gossip_ops {
-    /* May this peer take part from this address? If not, its messages are
+    /* May this peer take part? If not, its messages are
      * ignored. Must not call gossip functions. NULL: all peers may. */
-    bool (*is_welcome)(const struct node_id *peer, const struct addr *remote,
-                       void *arg);
+    bool (*is_welcome)(const struct node_id *peer, void *arg);
     /* May this peer publish messages, or forward those of others? If not, it only
      * receives. Must not call gossip functions. NULL: all peers may. */
     bool (*may_publish)(const struct node_id *peer, void *arg);

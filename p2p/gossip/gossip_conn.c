@@ -96,12 +96,7 @@ void gossip_conn_finish(struct gossip_conn *gc)
 static bool is_welcome(const struct gossip_topic *t,
                        const struct gossip_conn *gc)
 {
-    struct addr remote;
-
-    if (t->ops->is_welcome == NULL)
-        return true;
-    conn_remote(gc->conn, &remote);
-    return t->ops->is_welcome(&gc->c->id, &remote, t->arg);
+    return t->ops->is_welcome == NULL || t->ops->is_welcome(&gc->c->id, t->arg);
 }
 
 void gossip_check_neighbors(struct gossip_topic *t)

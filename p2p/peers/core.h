@@ -26,8 +26,8 @@ struct core;
 /* The information that a connected peer may receive by the node protocol. */
 enum peer_right {
     PEER_SEES_GRAPH,
-    PEER_SEES_ANNOUNCEMENTS,
-    PEER_SEES_NAMES, /* in our queries, and in responses to its own */
+    PEER_SEES_HASHES, /* in our announcements and queries */
+    PEER_SEES_NAMES,  /* in our queries, and in responses to its own */
     /* Every blob. The peer need not be connected: a member vouches for its membership. */
     PEER_READS_AS_MEMBER
 };

@@ -198,7 +198,7 @@ enum err core_read_query(struct core *c, struct core_conn *conn,
         return ERR_PROTO;
     if (c->forwards_len == MAX_FORWARDS)
         c->stats.limits_hit++;
-    else if (!c->cfg.is_open && core_may(c, conn, PEER_SEES_NAMES))
+    else if (core_may(c, conn, PEER_SEES_NAMES))
         f = calloc(1, sizeof *f + q.tree_len * sizeof f->children[0]);
     if (f == NULL) {
         send_report(c, conn->number, q.request, NULL, 0, true);

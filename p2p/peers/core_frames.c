@@ -188,7 +188,7 @@ static enum err read_announce(struct core *c, struct core_conn *conn,
     size_t len;
     enum err e = node_read_announce(f, c->haves, &len);
 
-    if (e == ERR_OK)
+    if (e == ERR_OK && core_may(c, conn, PEER_SEES_HASHES))
         note_haves(c, conn, len, CORE_DO_HOLDS, 0);
     return e;
 }
@@ -224,9 +224,10 @@ static bool add_request(struct core *c, const struct core_event *e)
 bool core_takes_question(const struct core *c, const struct core_conn *conn,
                          enum node_msg_type type)
 {
-    return type == NODE_MSG_HAVE_ASK ||
-           (core_may(c, conn, PEER_SEES_NAMES) &&
-            !core_is_consumer(c, &conn->peer->p.id));
+    if (type == NODE_MSG_HAVE_ASK)
+        return core_may(c, conn, PEER_SEES_HASHES);
+    return core_may(c, conn, PEER_SEES_NAMES) &&
+           !core_is_consumer(c, &conn->peer->p.id);
 }
 
 /* A few leaves that have announced the blob are asked. A lookup asks the others if no full member has
@@ -266,7 +267,8 @@ void core_on_ask_have(struct core *c, const struct core_event *e)
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
         size_t begin = core_begin(c);
 
-        if (conn->is_spared || (e->conn != 0 && conn != only))
+        if (conn->is_spared || (e->conn != 0 && conn != only) ||
+            !core_takes_question(c, conn, NODE_MSG_HAVE_ASK))
             continue;
         core_send(
             c, conn, begin,
@@ -292,7 +294,7 @@ static void send_announce(struct core *c, const struct node_have *haves,
         size_t n = is_filtered ? large_len : len;
         size_t begin = core_begin(c);
 
-        if (n > 0 && core_may(c, conn, PEER_SEES_ANNOUNCEMENTS))
+        if (n > 0 && core_may(c, conn, PEER_SEES_HASHES))
             core_send(c, conn, begin,
                       node_write_announce(&c->out->bytes,
                                           is_filtered ? large : haves, n));

@@ -520,25 +520,6 @@ static void send_member(struct core *c, const struct core_conn *conn)
     core_send(c, conn, begin, node_write_member(&c->out->bytes, &proof));
 }
 
-static bool is_found_at(const struct peer *p, const struct addr *remote)
-{
-    for (size_t i = 0; i < p->addrs_len; i++) {
-        const struct peer_addr *at = &p->addrs[i];
-
-        if ((at->source == PEER_SOURCE_MDNS || at->source == PEER_SOURCE_LAN) &&
-            addr_equal(&at->addr, remote))
-            return true;
-    }
-    return false;
-}
-
-/* Members let only members pass, so whoever comes through them is near one of them. */
-static bool is_near(const struct peer *p)
-{
-    return quic_detour_kind(&p->remote) == QUIC_BY_NODES ||
-           addr_is_local(&p->remote) || is_found_at(p, &p->remote);
-}
-
 bool core_is_foreign(const struct core *c, const struct node_id *id)
 {
     return c->cfg.members != NULL && !members_has(c->cfg.members, id);
@@ -562,12 +543,11 @@ void core_restore_name(const struct core *c, struct core_peer *cp)
 }
 
 /* A peer is a member if it knows the cluster's secret, and is on the list if there is
- * one. Without a secret every node passes that check, so then the peer must also be
- * near: at an address that the internet does not reach, or found there by multicast. */
+ * one. Without a secret, every node can give the proof, so it counts for nothing. */
 void core_update_member(struct core *c, struct core_peer *cp)
 {
-    bool is_member = cp->has_proof && !core_is_foreign(c, &cp->p.id) &&
-                     (!c->cfg.is_open || is_near(&cp->p));
+    bool is_member =
+        cp->has_proof && !c->cfg.is_open && !core_is_foreign(c, &cp->p.id);
 
     if (is_member == cp->p.is_member)
         return;

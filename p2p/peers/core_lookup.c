@@ -1,7 +1,8 @@
 /* Lookups of this node (lookup.h). A lookup passes through these stages, and ends as soon as it
  * has found the blob:
  *
- *   LINKS    core_frames.c has sent the query to every link
+ *   LINKS    core_frames.c has sent the query to every linked member. If none has the blob, the
+ *            other links get a query for a bare hash too
  *   HINTS    the members that the caller named are asked directly
  *   TREE     QUERY travels along a spanning tree, and REPORT returns a result for each member.
  *            Further rounds route around the members that failed to forward
@@ -13,6 +14,7 @@
  * Two limits protect the cluster. Trees for the same blob start at least GAP_MS apart, and one
  * miss ends all the lookups that were waiting when the tree started. All trees of this node share
  * a token bucket. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -645,8 +647,24 @@ static bool are_links_done(const struct core *c, const struct core_lookup *l)
                (l->link_ms != 0 ? l->link_ms + STAGE_MS : FIRST_RESPONSE_MS);
 }
 
+/* The caller waits for these responses, but the lookup does not. */
+static void ask_non_members(struct core *c, const struct core_lookup *l)
+{
+    LIST_FOREACH (it, tmp, &c->links) {
+        const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
+        size_t begin = core_begin(c);
+
+        if (!core_takes_question(c, conn, NODE_MSG_HAVE_ASK))
+            core_send(
+                c, conn, begin,
+                node_write_have_ask(&c->out->bytes, l->request, &l->key, 1));
+    }
+}
+
 static void leave_links(struct core *c, struct core_lookup *l)
 {
+    if (l->options.asks_non_members && !l->is_found)
+        ask_non_members(c, l);
     if (l->options.reach == LOOKUP_LINKS || is_cached(c, l) ||
         !c->cfg.is_reconnect_on) {
         l->is_over = true;
@@ -801,6 +819,8 @@ void core_begin_lookup(struct core *c, const struct core_event *e)
         c->out->is_short = true;
         return;
     }
+    assert(!e->lookup->asks_non_members ||
+           (e->kind == CORE_ASK_HAVE && e->len == 1));
     l->request = e->request;
     l->options = *e->lookup;
     l->begun_ms = l->stage_ms = c->now;

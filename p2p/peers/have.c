@@ -1,6 +1,6 @@
 /* Which peer has which blob.
  *
- * Our question goes to every connected peer that answers such questions.
+ * Our question goes to the members, and with lookup_options.asks_non_members to other peers.
  * Answers are passed on as they arrive, so a slow peer delays only the end.
  *
  * A question of a peer is answered from the store. */

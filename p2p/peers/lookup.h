@@ -4,13 +4,14 @@
  * Thread: any; no state. */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "crypto/id.h"
 
 enum lookup_reach {
-    LOOKUP_LINKS, /* only the linked peers */
+    LOOKUP_LINKS, /* only the linked members */
     /* The other members too, unless a link has the complete blob. No cached result is used, so a
      * blob that was added before the query began is found. */
     LOOKUP_MEMBERS,
@@ -30,6 +31,9 @@ struct lookup_options {
     /* Members that probably have the blob. They are asked before the other unlinked members. */
     struct node_id hints[LOOKUP_HINTS_MAX];
     size_t hints_len;
+    /* If no linked member has the blob, query the linked non-members. They learn the hash, which
+     * opens a share of the blob on any node. Only for one hash, and not with LOOKUP_LINKS. */
+    bool asks_non_members;
 };
 
 /* Why a member has not contributed to a result. X(NAME, text) */

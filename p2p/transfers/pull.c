@@ -365,6 +365,7 @@ static enum err join_or_start(struct pull *p)
     struct transfer_request rq = {.hash = p->cfg.hash,
                                   .keep = TRANSFER_KEEP_CACHE,
                                   .base = p->cfg.base,
+                                  .is_bare_hash = p->cfg.is_bare_hash,
                                   .has_priority = true,
                                   .priority = PRIORITY_HIGH};
     const struct transfer *t = transfer_of(p);

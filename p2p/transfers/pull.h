@@ -44,6 +44,7 @@ struct pull_config {
     /* A peer is known to have the blob. A patient pull then waits for an unreachable peer even
      * before the size is proven. */
     bool has_holder;
+    bool is_bare_hash; /* of the transfer, if one is started: transfer.h */
     /* The reader accepts groups in any order, so the pull does not steer the transfer. */
     bool is_unordered;
     /* transfers_free() frees the pull. */

@@ -1,6 +1,6 @@
 /* The search for the sources of a transfer, while it runs.
  *
- * All peers are asked which of them have the blob: at the start, or
+ * The members are asked which of them have the blob, and for a bare hash also other peers: at the start, or
  * SEARCH_LATER_MS later when sources were given (a small blob is there by
  * then), and then every SEARCH_EVERY_MS. Announcements are heard as well. A
  * source is used as soon as it is known, so a peer that does not answer delays
@@ -296,6 +296,7 @@ static void on_timer(struct timer *timer, void *arg)
         s->reach = SEARCH_LINKS;
     to.to = q;
     to.reach = s->reach;
+    to.is_bare_hash = s->transfer->is_bare_hash && s->reach != SEARCH_LINKS;
     p->holders(&s->transfer->hash, SEARCH_TIMEOUT_MS, &to, p->arg);
 }
 

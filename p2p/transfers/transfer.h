@@ -127,6 +127,9 @@ struct transfer_request {
     bool checks_space;
     /* A restart cancels the transfer, because its owner must first decide whether it is needed. */
     bool is_transient;
+    /* A user has given only the hash, so the search may reveal it to non-members. Ignored if there
+     * are sources, and not saved across a restart. */
+    bool is_bare_hash;
     struct transfer_watcher *watch; /* may be NULL; unused if the start fails */
     /* Not NULL: an import (transfer_import.h), which has no hash yet; copied. */
     const struct store_import *import;

@@ -102,6 +102,7 @@ struct holders_inquiry {
     void (*done)(void *to);
     void *to;
     enum search_reach reach;
+    bool is_bare_hash; /* see transfer_request */
 };
 
 /* Callbacks to the module that knows the peers. Each may be NULL. They run

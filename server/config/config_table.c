@@ -339,11 +339,10 @@ const struct setting config_settings[] = {
          "addresses public"),
     SECRET("cluster.secret", cluster_secret, "",
            "shared secret that defines a cluster. Nodes with the same secret "
-           "share the cluster documents, such as metadata and node-state, on "
-           "any network. Nodes without a secret share these documents on the "
-           "local network only. Set the secret in the settings file or in an "
-           "environment variable, because other users of the machine can see "
-           "command-line flags",
+           "read each other's files, and share the cluster documents, such as "
+           "metadata and node-state. Set the secret in the settings file or in "
+           "an environment variable, because other users of the machine can "
+           "see command-line flags",
            PROTECTS),
     SECRET("cluster.join", cluster_join, "",
            "invitation with which the node joins a cluster; the node retries "
@@ -381,9 +380,9 @@ const struct setting config_settings[] = {
         "nodes that may read the blobs and documents of this node: anyone (any "
         "node that knows a hash or document id), members (of the cluster), or "
         "a list of node ids. A share also gives access to anyone with its "
-        "ticket. If this setting is empty, a cluster created with `firn "
-        "cluster new` uses members, and any other node uses anyone. A value "
-        "set at run time with `firn access` takes precedence",
+        "ticket. If this setting is empty, members applies, which admits no "
+        "other node if this node has no cluster. A value set at run time with "
+        "`firn access` takes precedence",
         PROTECTS),
     CHOICE("access.calls", access_calls, "operator", "none|viewer|operator",
            "highest role that this node grants to a request forwarded by "

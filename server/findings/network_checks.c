@@ -511,8 +511,8 @@ static void check_cluster(struct findings *f, const struct node *n)
 
     if (strcmp(state, "none") == 0 && f->stats.join.state != PROVISION_JOINING)
         findings_add(f, FINDING_NO_CLUSTER, NULL,
-                     "this node is not in a cluster: any node on the local "
-                     "network may write the shared documents");
+                     "this node is not in a cluster, so other nodes get only "
+                     "what it shares by ticket");
     if (strcmp(state, "secret") == 0 && node_access_rule(n) == ACCESS_ANYONE) {
         item =
             findings_add(f, FINDING_FILES_UNPROTECTED, NULL,

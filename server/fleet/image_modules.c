@@ -105,7 +105,7 @@ static bool is_version_reserved(const char *name, const char *version,
 
 static bool trusts_writers(void *arg)
 {
-    return node_trusts_image_writers(((struct fleet *)arg)->node);
+    return node_has_cluster(((struct fleet *)arg)->node);
 }
 
 static void get_cluster(struct hash *out, void *arg)

@@ -322,6 +322,9 @@
     X(DOC_SHARED, "doc_shared", 409, false,                                    \
       "The document belongs to the cluster and cannot be removed",             \
       "Delete its keys instead.")                                              \
+    X(DOC_NOT_SHAREABLE, "doc_not_shareable", 409, false,                      \
+      "The document cannot be shared in this way",                             \
+      "Create a new document, and share that one.")                            \
     X(DOC_CLOCK, "doc_clock", 409, true,                                       \
       "The clock of this node or of another node is wrong",                    \
       "Compare `date -u` on both machines, correct the wrong clock, and try "  \

@@ -49,7 +49,7 @@
  *
  *     firn-access 1
  *     peers anyone | members            if absent, the setting applies
- *     peers closed | nobody             ACCESS_CLOSED; an empty list
+ *     peers nobody                      an empty list; any other word means "members"
  *     node ID                           one line for each allowed node
  *     ticket blob|list|doc ID MADE EXPIRES */
 
@@ -80,8 +80,7 @@ static enum err put_nodes(const struct node_access *a, struct buf *out)
         return buf_printf(out, "peers %s\n",
                           a->rule == ACCESS_ANYONE ? "anyone" : "members");
     if (a->rule != ACCESS_DEFAULT && a->nodes_len == 0)
-        return buf_printf(out, "peers %s\n",
-                          a->rule == ACCESS_CLOSED ? "closed" : "nobody");
+        return buf_printf(out, "peers nobody\n");
     for (size_t i = 0; i < a->nodes_len && e == ERR_OK; i++) {
         node_id_hex(&a->nodes[i], id);
         e = buf_printf(out, "node %s\n", id);
@@ -343,6 +342,17 @@ enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
     return e;
 }
 
+enum err node_access_add_tickets(struct node *n, const struct access_ticket *at,
+                                 size_t len)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < len && e == ERR_OK; i++)
+        e = merge_ticket(&n->access, &at[i]);
+    schedule_expiry(&n->access);
+    return e == ERR_OK ? save_access(n) : e;
+}
+
 enum err node_access_revoke(struct node *n, const struct hash *id)
 {
     struct access_ticket *t = find_ticket(&n->access, id);
@@ -454,15 +464,12 @@ bool node_shares_doc(const struct node *n, const struct node_id *doc)
 
 enum access_rule node_access_rule(const struct node *n)
 {
-    /* If the node has no cluster, ACCESS_MEMBERS would admit the local network, so use an
-     * empty list instead. */
-    if (n->access.rule == ACCESS_CLOSED)
-        return node_has_cluster(n) ? ACCESS_MEMBERS : ACCESS_LIST;
-    if (node_awaits_cluster(n) && n->access.rule != ACCESS_ANYONE)
-        return ACCESS_LIST;
-    if (n->access.rule != ACCESS_DEFAULT)
-        return n->access.rule;
-    return n->cluster.now != NULL ? ACCESS_MEMBERS : ACCESS_ANYONE;
+    return n->access.rule != ACCESS_DEFAULT ? n->access.rule : ACCESS_MEMBERS;
+}
+
+bool node_has_lasting_shares(const struct node *n)
+{
+    return n->cluster.now == NULL && n->access.rule == ACCESS_DEFAULT;
 }
 
 static bool is_listed(const struct node_access *a, const struct node_id *id)
@@ -488,8 +495,7 @@ struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id)
     else if (node_is_consumer(n, id))
         peer.standing = ACL_CONSUMER;
     else if (node_is_member(n, id))
-        peer.standing =
-            peer.cluster == ACL_CLUSTER_NONE ? ACL_NEIGHBOUR : ACL_MEMBER;
+        peer.standing = ACL_MEMBER;
     else if (n->cluster.now != NULL &&
              members_was_expelled(n->cluster.now->members, id))
         peer.standing = ACL_REMOVED;
@@ -646,7 +652,6 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
     struct hash id = hash_of_doc(a->doc);
     struct acl_object doc = {
         .kind = a->is_shared ? ACL_SYSTEM_DOCUMENT : ACL_DOCUMENT,
-        .is_beyond_lan = a->is_beyond_lan,
         /* A peer that writes has already passed the read check on the same connection. */
         .has_ticket =
             a->is_write || a->is_chosen || node_shares_doc(n, a->doc)};
@@ -864,7 +869,6 @@ static enum err parse_line(char *line, void *arg)
     if (strcmp(line, "peers") != 0)
         return ERR_CORRUPT;
     a->rule = strcmp(value, "anyone") == 0   ? ACCESS_ANYONE
-              : strcmp(value, "closed") == 0 ? ACCESS_CLOSED
               : strcmp(value, "nobody") == 0 ? ACCESS_LIST
                                              : ACCESS_MEMBERS;
     return ERR_OK;

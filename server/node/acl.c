@@ -5,11 +5,9 @@
 
 /* ---- peers ----------------------------------------------------------------*/
 
-/* A node without a cluster treats the nodes linked to it as if they were members. */
-static bool is_inside(const struct acl_peer *peer)
+static bool is_member(const struct acl_peer *peer)
 {
-    return peer->standing == ACL_MEMBER || peer->standing == ACL_CONSUMER ||
-           peer->standing == ACL_NEIGHBOUR;
+    return peer->standing == ACL_MEMBER || peer->standing == ACL_CONSUMER;
 }
 
 /* Everything that is not listed here is denied to a consumer. It may send document entries,
@@ -36,7 +34,7 @@ static bool is_admitted_by_rule(const struct acl_peer *peer)
     case ACCESS_ANYONE:
         return true;
     case ACCESS_MEMBERS:
-        return is_inside(peer);
+        return is_member(peer);
     default:
         assert(peer->rule == ACCESS_LIST);
         return peer->is_listed;
@@ -56,19 +54,16 @@ static enum acl_verdict check_peer(const struct acl_peer *peer,
     if (action == ACL_JOIN ||
         (action == ACL_LINK && peer->cluster != ACL_CLUSTER_LIST))
         return ACL_ALLOWED;
-    if (object->is_beyond_lan && !is_inside(peer))
-        return ACL_DENIED_NON_MEMBER;
-    /* If cluster.secret is set, any peer may read blobs by default. Document values are an
-     * exception, because a non-member could guess a short value and request its hash. */
+    /* ACCESS_ANYONE does not extend to document values if cluster.secret is set, because a
+     * non-member could guess a short value and request its hash. */
     if (object->is_value && peer->cluster == ACL_CLUSTER_SECRET &&
-        peer->rule == ACCESS_ANYONE && !is_inside(peer) && !object->has_ticket)
+        peer->rule == ACCESS_ANYONE && !is_member(peer) && !object->has_ticket)
         return ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_CLUSTER || object->kind == ACL_ROUTE ||
         object->kind == ACL_URL)
-        return is_inside(peer) ? ACL_ALLOWED : ACL_DENIED_NON_MEMBER;
+        return is_member(peer) ? ACL_ALLOWED : ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_SYSTEM_DOCUMENT && action != ACL_READ &&
-        peer->cluster != ACL_CLUSTER_NONE && peer->standing != ACL_MEMBER &&
-        peer->standing != ACL_CONSUMER)
+        !is_member(peer))
         return ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_IMAGE && action != ACL_READ &&
         peer->standing != ACL_MEMBER)

@@ -20,16 +20,14 @@ enum acl_cluster {
 
 /* Which peers may read blobs and documents without a ticket (the setting access.peers). */
 enum access_rule {
-    ACCESS_DEFAULT, /* MEMBERS if there is a member list, otherwise ANYONE */
+    ACCESS_DEFAULT, /* no rule was chosen, so MEMBERS applies */
     ACCESS_ANYONE,  /* any peer that knows the hash or the document id */
-    ACCESS_MEMBERS,
-    ACCESS_LIST,  /* the listed nodes */
-    ACCESS_CLOSED /* MEMBERS in a cluster, otherwise an empty LIST */
+    ACCESS_MEMBERS, /* on a node without a cluster: no peer */
+    ACCESS_LIST     /* the listed nodes */
 };
 
 enum acl_standing {
     ACL_NON_MEMBER,
-    ACL_NEIGHBOUR, /* linked to this node, and neither of them has a cluster */
     ACL_MEMBER,
     ACL_CONSUMER, /* a member that reads, and reports only its own state */
     ACL_REMOVED
@@ -38,7 +36,7 @@ enum acl_standing {
 /* This node's current view of another node. */
 struct acl_peer {
     enum acl_cluster cluster;
-    enum access_rule rule; /* never ACCESS_DEFAULT or ACCESS_CLOSED */
+    enum access_rule rule; /* never ACCESS_DEFAULT */
     enum acl_standing standing;
     bool is_listed; /* the peer is on the list of ACCESS_LIST */
 };
@@ -81,9 +79,6 @@ struct acl_object {
     enum scope scope; /* ACL_ROUTE: the scope that the route requires */
     bool is_local_only; /* ACL_ROUTE: calls to the route cannot be forwarded */
     bool is_value;      /* ACL_BLOB: a document entry refers to the blob */
-    /* True if the peer is outside the local network and the object is a document shared by all
-     * nodes that have no cluster. */
-    bool is_beyond_lan;
     /* ACL_JOIN: the invitation was created after the peer's removal */
     bool is_newer_than_removal;
     /* ACL_URL: the request may reach only the hosts in import.allowed_hosts */

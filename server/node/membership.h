@@ -172,6 +172,8 @@ void cluster_audit_removal(struct node *n, const struct node_id *id,
 #define ACCESS_MAX_TICKETS 10000
 #define ACCESS_TICKET_MS (UINT64_C(7) * 86400 * 1000) /* default lifetime */
 #define ACCESS_TICKET_MAX_S (UINT64_C(3650) * 86400)
+/* The expiry time of a share that lasts until it is revoked: the last second of the year 9999. */
+#define ACCESS_NEVER_MS UINT64_C(253402300799000)
 
 /* The blob or document that a ticket refers to. Any peer may read this object until the
  * ticket expires. */
@@ -211,8 +213,13 @@ void node_access_close(struct node *n);
 /* Start or stop revoking the shares of blobs that are no longer in the store. */
 void node_access_follow_store(struct node *n, bool follows);
 
-/* The rule that is in force, never DEFAULT or CLOSED. */
+/* The rule that is in force, never ACCESS_DEFAULT. */
 enum access_rule node_access_rule(const struct node *n);
+
+/* Do the shares of documents and of libfirn last until they are revoked, unless they state a lifetime?
+ * They do if the operator has set up neither a member list nor a rule. Shares are then the only way
+ * in which nodes keep a document in sync. */
+bool node_has_lasting_shares(const struct node *n);
 
 /* Describe a peer for acl_check(). The result is valid during the current
  * callback only. */
@@ -227,6 +234,10 @@ ERR_RESULT enum err node_access_set(struct node *n, enum access_rule rule,
  * those of node_access_set(). */
 ERR_RESULT enum err node_access_add_ticket(struct node *n,
                                            const struct access_ticket *t);
+/* Record many tickets of documents with one write of the file, whatever the rule is. */
+ERR_RESULT enum err node_access_add_tickets(struct node *n,
+                                            const struct access_ticket *at,
+                                            size_t len);
 /* Revoke the ticket for `id`. Returns ERR_NOT_FOUND if there is none. */
 ERR_RESULT enum err node_access_revoke(struct node *n, const struct hash *id);
 /* Revoke the share of a document that is about to be deleted, if there is one. The share would
@@ -250,8 +261,8 @@ bool node_may_access_doc(const struct doc_access *a, void *arg);
 bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg);
 /* True if the peer may use relays, Raft and forwarded calls. */
 bool node_may_use_cluster(const struct node *n, const struct node_id *peer);
-/* [loop] Return true if requests may be exchanged with the node. Only members of the
- * same cluster qualify: without a cluster, any nearby node would count as a member. */
+/* [loop] Return true if requests may be exchanged with the node. Both nodes must be members of
+ * the same cluster. */
 bool node_is_fellow_member(const struct node *n, const struct node_id *id);
 
 /* Implements docs_config.values_indexed. Resumes the requests that were waiting for document

@@ -384,7 +384,6 @@ static void on_resolved(enum err e, enum store_level level,
                                            .version = matches[i].version},
                       s);
     }
-    /* Without a cluster, any node on the network could replace a local name. */
     if (s->err == ERR_OK && is_name && n->quic != NULL && node_has_cluster(n) &&
         store_name_is_valid(s->name, strlen(s->name)))
         peers_search_name(n->peers, s->name, &search, NAME_SEARCH_MS, on_found,

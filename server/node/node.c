@@ -25,6 +25,7 @@
 #include "server/node/audit.h"
 #include "server/node/doc_roles.h"
 #include "server/node/iroh_consent.h"
+#include "server/node/migrate/document_shares.h"
 #include "server/node/stop_stage.h"
 #include "store/eviction.h"
 #include "store/lock.h"
@@ -219,6 +220,8 @@ enum err node_open(const struct config *config, struct node **out,
         e = node_limits_open(n, em);
     if (e == ERR_OK)
         e = node_docs_open(n, em);
+    if (e == ERR_OK)
+        migrate_document_shares(n);
     if (e == ERR_OK && !config->is_alone)
         e = node_report_open(n);
     if (e == ERR_OK && config->p2p_enabled)
@@ -315,23 +318,9 @@ static const struct docs_shared shared[] = {
      .node_keys = image_node_keys,
      .consumer_keys = image_consumer_keys}};
 
-bool node_trusts_image_writers(const struct node *n)
-{
-    /* Only members can write the catalogue of a cluster. */
-    struct acl_peer writer = {
-        .cluster = !node_has_cluster(n)     ? ACL_CLUSTER_NONE
-                   : n->cluster.now != NULL ? ACL_CLUSTER_LIST
-                                            : ACL_CLUSTER_SECRET,
-        .rule = ACCESS_ANYONE,
-        .standing = node_has_cluster(n) ? ACL_MEMBER : ACL_NEIGHBOUR};
-
-    return acl_check(&(struct acl_who){.peer = &writer}, ACL_WRITE,
-                     &(struct acl_object){.kind = ACL_IMAGE}) == ACL_ALLOWED;
-}
-
 static bool trusts_writers(void *arg)
 {
-    return node_trusts_image_writers(arg);
+    return node_has_cluster(arg);
 }
 
 static bool is_removed(const struct node_id *id, void *arg)

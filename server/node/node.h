@@ -49,8 +49,6 @@ struct timer;
 ERR_RESULT enum err node_docs_open(struct node *n, struct errmsg *em);
 /* The endpoint must be closed. */
 void node_docs_close(struct node *n);
-/* May the other nodes that write the image catalogue change this node's images? */
-bool node_trusts_image_writers(const struct node *n);
 
 /* What to put into quic_config.protocols. */
 #define NODE_DOCS_PROTOCOLS 4

@@ -17,7 +17,7 @@
  *   1. At once: peers that respond that they have all or part of the blob. If no linked peer has
  *      it, these include the catalogue's holders and the other members (peers/lookup.h).
  *   2. After all responses, or after GUESS_AFTER_MS: peers that announced the blob
- *      earlier, and stock iroh nodes, which cannot be queried.
+ *      earlier. For a bare hash that no peer has, also stock iroh nodes, which cannot be queried.
  *   3. At the end, if no peer has the complete blob: the catalogue's holders that have not
  *      responded. The transfer dials them, so an offline holder causes the same error whether
  *      or not this node has heard its announcement.
@@ -34,6 +34,7 @@ struct source_inquiry {
     struct holders_inquiry to;
     struct timer *guess_timer; /* NULL: no memory; wait for all responses */
     bool has_guessed;          /* uncertain sources were reported */
+    bool has_holder;           /* a peer has reported the complete blob */
     struct map covered;        /* the ids that on_missing() has reported */
 };
 
@@ -113,7 +114,8 @@ static void report_uncertain(struct source_inquiry *q)
         return;
     q->has_guessed = true;
     find_announced(q);
-    find_iroh(q);
+    if (q->to.is_bare_hash && !q->has_holder)
+        find_iroh(q);
 }
 
 static void on_missing(const struct lookup_missing *at, size_t len, void *arg)
@@ -131,7 +133,7 @@ static void on_missing(const struct lookup_missing *at, size_t len, void *arg)
     }
 }
 
-/* Peers whose link was made or replaced while the query was running. The lookup itself covers the members. */
+/* Non-members whose link was made or replaced while the query was running. The lookup itself covers the members. */
 static void find_newcomers(const struct source_inquiry *q,
                            const struct holder *answers, size_t len)
 {
@@ -142,23 +144,19 @@ static void find_newcomers(const struct source_inquiry *q,
     while ((p = peers_next(n->peers, &it)) != NULL)
         if (p->state == PEER_CONNECTED && p->kind == PEER_FIRN &&
             !is_among(answers, len, &p->id) &&
-            map_get(&q->covered, &p->id) == NULL &&
-            !(node_has_cluster(n) && node_is_member(n, &p->id)))
+            map_get(&q->covered, &p->id) == NULL && !node_is_member(n, &p->id))
             report_source(q, &p->id, PEER_HAS_NOT_BEEN_ASKED);
 }
 
-static void find_silent_holders(const struct source_inquiry *q,
-                                const struct holder *answers, size_t len)
+static void find_silent_holders(const struct source_inquiry *q)
 {
     const struct node_catalogue *catalogue = &q->node->catalogue;
     struct node_id ids[HOLDERS_MAX_PEERS];
     size_t ids_len;
 
-    if (q->to.reach == SEARCH_LINKS || catalogue->list_holders == NULL)
+    if (q->has_holder || q->to.reach == SEARCH_LINKS ||
+        catalogue->list_holders == NULL)
         return;
-    for (size_t i = 0; i < len; i++)
-        if (answers[i].state == NODE_HAVE_WHOLE)
-            return;
     ids_len = catalogue->list_holders(&q->hash, ids, HOLDERS_MAX_PEERS,
                                       catalogue->arg);
     for (size_t i = 0; i < ids_len; i++)
@@ -176,6 +174,8 @@ static void on_responses(const struct holder *at, size_t len, void *arg)
 {
     struct source_inquiry *q = arg;
 
+    for (size_t i = 0; i < len; i++)
+        q->has_holder |= at[i].state == NODE_HAVE_WHOLE;
     find_state(q, at, len, NODE_HAVE_WHOLE, PEER_HAS_ALL);
     find_state(q, at, len, NODE_HAVE_PARTIAL, PEER_HAS_PART);
 }
@@ -185,8 +185,9 @@ static void on_done(const struct holder *at, size_t len, void *arg)
     struct source_inquiry *q = arg;
 
     report_uncertain(q);
-    find_silent_holders(q, at, len);
-    find_newcomers(q, at, len);
+    find_silent_holders(q);
+    if (q->to.is_bare_hash && !q->has_holder)
+        find_newcomers(q, at, len);
     find_state(q, at, len, NODE_HAVE_NOT, PEER_HAS_NONE);
     q->to.done(q->to.to);
     timer_free(q->guess_timer);
@@ -207,7 +208,9 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
         .hashes = h,
         .len = 1,
         .timeout_ms = timeout_ms,
-        .search = {.options.reach = reaches[to->reach], .missing = on_missing},
+        .search = {.options = {.reach = reaches[to->reach],
+                               .asks_non_members = to->is_bare_hash},
+                   .missing = on_missing},
         .heard = on_responses,
         .done = on_done,
         .arg = q};
@@ -276,13 +279,9 @@ void node_sources_name(const struct hash *h, bool is_sequence,
                        void *arg)
 {
     const struct node *n = arg;
-    struct name_inquiry *q = NULL;
+    struct name_inquiry *q = calloc(1, sizeof *q);
     char text[HASH_TEXT_SIZE];
 
-    /* A stored name resolves as if a user of this node had chosen it, so none is taken
-     * from a non-member. */
-    if (node_has_cluster(n))
-        q = calloc(1, sizeof *q);
     if (q == NULL) {
         tell(NULL, to);
         return;
@@ -308,7 +307,7 @@ bool node_sources_is_trusted(const struct node_id *peer, void *arg)
 
 bool node_sources_is_member(const struct node_id *peer, void *arg)
 {
-    return node_has_cluster(arg) && node_is_member(arg, peer);
+    return node_is_member(arg, peer);
 }
 
 void node_sources_tell(const struct hash *h, uint64_t size, bool is_whole,

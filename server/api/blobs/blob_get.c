@@ -358,6 +358,7 @@ bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk)
     get->is_unordered = sparse_accepts_any_order(c);
     get->wants_name = wants_name(c);
     get->wants_peers = is_disk || uri_param(&c->uri, "fetch") != NULL;
+    get->is_bare_hash = get->wants_peers && !is_disk;
     get->has_p2p = c->config->p2p_enabled;
     get->is_patient = is_disk || uri_param(&c->uri, "timeout") != NULL;
     get->wait_ms = is_disk            ? DISK_WAIT_MS

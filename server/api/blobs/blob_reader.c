@@ -228,6 +228,7 @@ static enum err open_reading(struct blob_open_job *get)
         .is_patient = get->is_patient,
         .has_holder = get->has_holder,
         .is_unordered = get->is_unordered,
+        .is_bare_hash = get->is_bare_hash,
         .gone = on_gone,
         .arg = r,
     };

@@ -66,6 +66,7 @@ struct blob_open_job {
     bool is_patient;   /* see pull.h */
     bool has_holder;   /* see pull.h */
     bool is_unordered; /* see pull.h */
+    bool is_bare_hash; /* see pull.h */
     uint64_t wait_ms;  /* for each wait of the pull */
     bool has_base;
     struct hash base; /* as transfer_request.base */

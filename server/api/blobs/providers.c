@@ -13,6 +13,7 @@
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/store.h"
 
 #define PROVIDERS_TIMEOUT_MS 2000
 #define PROVIDERS_TIMEOUT_MIN_S 0.1
@@ -123,21 +124,32 @@ static void providers_missed(const struct lookup_missing *at, size_t len,
         p->missing = json_missing(p->job.daemon->hosts, at, len);
 }
 
-static void providers_run(void *arg)
+/* The hash of a stored blob may be private, or come from a ticket. */
+static void providers_ask(enum err e, const struct store_item *items,
+                          size_t len, bool more, void *arg)
 {
     struct blob_providers_job *p = arg;
     struct peers_question question = {
         .hashes = &p->hash,
         .len = 1,
         .timeout_ms = p->timeout_ms,
-        .search = {.options.reach = LOOKUP_ALL, .missing = providers_missed},
+        .search = {.options = {.reach = LOOKUP_ALL,
+                               .asks_non_members = e == ERR_NOT_FOUND},
+                   .missing = providers_missed},
         .done = providers_done,
         .arg = p};
 
-    if (p->job.node->quic == NULL)
+    if (!job_is_open(&p->job) || p->job.node->quic == NULL)
         providers_done(NULL, 0, p);
     else
         peers_ask_holders(p->job.node->peers, &question);
+}
+
+static void providers_run(void *arg)
+{
+    struct blob_providers_job *p = arg;
+
+    store_stat(p->job.node->store, &p->hash, providers_ask, p);
 }
 
 static void providers_release(void *arg)

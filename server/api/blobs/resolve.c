@@ -30,8 +30,7 @@ struct resolve_job {
     struct peers_match *found; /* on other nodes; NULL: not asked */
     size_t found_len;
     json_t *missing;
-    bool has_cluster; /* only members were asked */
-    json_t *newest;   /* NULL: no version was chosen */
+    json_t *newest; /* NULL: no version was chosen */
 };
 
 /* ---- on the loop --------------------------------------------------*/
@@ -41,7 +40,6 @@ static enum err keep_found(struct resolve_job *r, const struct peers_match *at,
 {
     if (!job_is_open(&r->job) || len == 0)
         return ERR_OK;
-    r->has_cluster = node_has_cluster(r->job.node);
     r->found = calloc(len, sizeof *r->found);
     if (r->found == NULL)
         return ERR_NOMEM;
@@ -61,15 +59,6 @@ static bool may_be_hash_list(const struct resolve_job *r)
            item->size % sizeof item->hash.b == 0;
 }
 
-static bool are_from_one_peer(const struct peers_match *at, size_t len)
-{
-    for (size_t i = 0; i < len; i++)
-        if (at[i].peers_len != 1 ||
-            !node_id_equal(&at[i].peers[0].id, &at[0].peers[0].id))
-            return false;
-    return true;
-}
-
 static void peers_answered(const struct peers_match *at, size_t len, void *arg)
 {
     struct resolve_job *r = arg;
@@ -81,9 +70,6 @@ static void peers_answered(const struct peers_match *at, size_t len, void *arg)
                 hash_equal(&at[i].hash, &r->matches[0].item.hash);
         len = 0;
     }
-    /* The times of different neighbours cannot be trusted, but each lists its own newest version first. */
-    if (r->wants_newest && r->len == 0 && len > 1 && are_from_one_peer(at, len))
-        len = 1;
     job_finish(&r->job, keep_found(r, at, len));
 }
 
@@ -314,15 +300,14 @@ static void resolve_answered(struct call *c)
             continue;
         reply_json(c, 200,
                    json_pack("{s:s, s:s, s:b, s:[o]}", "what", r->what, "level",
-                             "hash", "from_members", (int)r->has_cluster,
-                             "matches", json_found(&r->found[i])));
+                             "hash", "from_members", true, "matches",
+                             json_found(&r->found[i])));
         return;
     }
     if (r->len == 0 && r->found_len > 0) {
         reply_json(c, 200,
                    json_pack("{s:s, s:s, s:b, s:o}", "what", r->what, "level",
-                             "peer", "from_members", (int)r->has_cluster,
-                             "matches",
+                             "peer", "from_members", true, "matches",
                              json_list(r->found, r->found_len, json_found)));
         return;
     }

@@ -182,20 +182,10 @@ static void report_loss(struct cluster_job *job, job_fn *depart)
                     on_loss_report, job);
 }
 
-/* Would the local network be admitted if this node had no cluster? */
+/* Would every peer be admitted if this node had no cluster? */
 static bool opens_without_cluster(const struct node *n)
 {
-    return n->access.rule != ACCESS_LIST && n->access.rule != ACCESS_CLOSED;
-}
-
-static void on_left(enum err e, const struct errmsg *em, void *arg)
-{
-    struct cluster_job *job = arg;
-
-    if (e == ERR_OK && opens_without_cluster(job->job.node))
-        log_warn(LOG_NODE, "this node has left its cluster, so any node on the "
-                           "local network can download its files");
-    on_changed(e, em, job);
+    return n->access.rule == ACCESS_ANYONE;
 }
 
 /* The node has tried to transfer its vote to another member. It leaves even if that
@@ -204,7 +194,7 @@ static void leave_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
 
-    cluster_leave(job->job.node, on_left, job);
+    cluster_leave(job->job.node, on_changed, job);
 }
 
 static void begin_leaving(void *arg)
@@ -215,7 +205,7 @@ static void begin_leaving(void *arg)
 
     /* Save the rule first, so that the node stays closed if it crashes while leaving. */
     if (job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n))
-        e = node_access_set(n, ACCESS_CLOSED, NULL, 0);
+        e = node_access_set(n, ACCESS_MEMBERS, NULL, 0);
     if (e == ERR_OK)
         consensus_leave(node_kv_consensus(job->job.daemon->fleet->kv),
                         &n->key.id, leave_now, job);
@@ -1026,7 +1016,7 @@ static json_t *json_ticket(const struct access_ticket *t)
                      : t->is_sequence ? "sequence"
                                       : "blob",
                      "id", json_hash(&t->id), "created", json_time(t->made_ms),
-                     "expires", json_time(t->expires_ms));
+                     "expires", json_share_expiry(t->expires_ms));
 }
 
 static json_t *json_rule(const struct access_job *job)

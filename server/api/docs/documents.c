@@ -70,7 +70,6 @@ struct doc_share_job {
     /* ---- */
     char *ticket;   /* owned */
     struct hash id; /* of the document */
-    bool accepts_guest_writes;
     struct share result;
 };
 
@@ -341,8 +340,11 @@ static enum err open_doc(struct doc_share_job *share, const struct doc *doc)
 
     doc_get_info(doc, &info);
     memcpy(t.id.b, info.id.b, sizeof t.id.b);
-    t.expires_ms =
-        t.made_ms + (seconds > 0 ? seconds * 1000 : ACCESS_TICKET_MS);
+    if (seconds == 0 && node_has_lasting_shares(share->job.node))
+        t.expires_ms = ACCESS_NEVER_MS;
+    else
+        t.expires_ms =
+            t.made_ms + (seconds > 0 ? seconds * 1000 : ACCESS_TICKET_MS);
     share->id = t.id;
     return share_resolve(&share->job, &t, true, &share->result);
 }
@@ -354,12 +356,10 @@ static void share_run(void *arg)
                                    share->may_write ? ACL_GET_KEY : ACL_SHARE);
     enum err e = doc == NULL ? ERR_NOT_FOUND
                              : doc_share(doc, share->may_write, share->layout,
-                                         &share->ticket);
+                                         &share->ticket, &share->job.em);
 
-    if (e == ERR_OK) {
-        share->accepts_guest_writes = doc_accepts_guest_writes(doc);
+    if (e == ERR_OK)
         e = open_doc(share, doc);
-    }
     job_finish(&share->job, e);
 }
 
@@ -720,18 +720,20 @@ static void share_answered(struct call *c)
         reply_consumer(c, DOC_CONSUMER_ACTION);
         return;
     }
+    if (share->job.err == ERR_CONFLICT) {
+        reply_problem(c, PROBLEM_DOC_NOT_SHAREABLE, "%s", share->job.em.text);
+        return;
+    }
     if (share->job.err != ERR_OK) {
         reply_err(c, share->job.err, SUBJECT_DOC, &share->job.em);
         return;
     }
     reply_json(
         c, 200,
-        json_with_share(
-            json_pack("{s:s, s:s, s:o, s:b}", "ticket", share->ticket, "mode",
-                      share->may_write ? "write" : "read", "id",
-                      json_hash(&share->id), "writes_ignored",
-                      (int)(share->may_write && !share->accepts_guest_writes)),
-            &share->result));
+        json_with_share(json_pack("{s:s, s:s, s:o}", "ticket", share->ticket,
+                                  "mode", share->may_write ? "write" : "read",
+                                  "id", json_hash(&share->id)),
+                        &share->result));
 }
 
 /* Returns false for an unknown format. */

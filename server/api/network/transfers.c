@@ -766,6 +766,7 @@ void handle_transfer_start(struct call *c)
     }
     start->request.sources = start->sources;
     start->request.first = start->first;
+    start->request.is_bare_hash = true;
     if (!json_in_open(&in, c))
         return;
     read_start(&in, start);

@@ -430,19 +430,14 @@ static bool is_node_event(const struct doc_event *e)
     }
 }
 
-/* Nodes without a cluster share their system documents with the local network. A neighbor that
- * creates or joins a cluster withdraws from those documents, which is no fault of this node.
- * Neither is it a fault that this node withholds a document from a peer without access. */
-static bool is_sync_fault(const struct node *n,
-                          const struct doc_sync_peer *sync,
-                          const struct doc_info *doc)
+/* It is no fault that this node withholds a document from a peer without access. */
+static bool is_sync_fault(const struct doc_sync_peer *sync)
 {
-    return sync->error[0] != '\0' && !sync->was_withheld &&
-           !(sync->was_denied && doc->is_shared && !node_has_cluster(n));
+    return sync->error[0] != '\0' && !sync->was_withheld;
 }
 
 /* A change of the cluster ends the syncs of the former system documents, so their errors no longer
- * matter. Such errors are usual if neighbors join at the same time. `doc` may be NULL. */
+ * matter. `doc` may be NULL. */
 static void note_sync_fault(struct event_feed *f, const struct doc_event *e,
                             const struct doc *doc, const struct doc_info *info)
 {
@@ -451,7 +446,7 @@ static void note_sync_fault(struct event_feed *f, const struct doc_event *e,
 
     if (is_changing && f->is_sync_fault_shared)
         diag_forget(f->daemon->diag, DIAG_DOC_SYNCS);
-    if (e->news != DOC_SYNC_FINISHED || !is_sync_fault(n, e->sync, info) ||
+    if (e->news != DOC_SYNC_FINISHED || !is_sync_fault(e->sync) ||
         (is_changing && info->is_shared) ||
         (doc != NULL && doc_is_of_former_cluster(doc)))
         return;

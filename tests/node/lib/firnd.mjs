@@ -89,8 +89,9 @@ export class Firnd extends Client {
    * `args`: more flags; `env`: more environment; `discovery`: sources to
    * switch on, of 'mdns', 'lan' and 'exchange'. They are off, or all the nodes
    * of all tests would find each other. `cluster`: the secret it shares with
-   * others, '' for none; without it a node is alone in its cluster, so that
-   * what it holds and moves is what the test gave it. `ns`: the network
+   * others, '' for none; without it a node is alone in its cluster, and has
+   * `access.peers=anyone`, so that a test of transfers needs no shares. A test
+   * of access passes `cluster`, and gets the product's default. `ns`: the network
    * namespace to run in (netns.mjs); it then listens there on all addresses.
    * `http`: an address there that serves HTTP to other namespaces as well.
    * `shell`: a line for sh that becomes the node by `exec "$0" "$@"`.
@@ -99,7 +100,7 @@ export class Firnd extends Client {
    * of an earlier ns.reach(). `cores`: the node has the threads of such a host;
    * the default is $CORES, and 0 means this machine. */
   static async start(scope, { dir, args = [], env = {}, discovery = [],
-    cluster = randomUUID(), ns, http, shell, program, listen, cli, relay,
+    cluster, ns, http, shell, program, listen, cli, relay,
     cores = Number(process.env.CORES ?? 0) } = {}) {
     const node = new this(undefined, cli);
     node.#cores = cores;
@@ -112,7 +113,8 @@ export class Firnd extends Client {
     node.dir = dir ?? tempDir(own);
     node.#args = [...SOURCES.map((name) =>
       `--discovery.${name}.enabled=${discovery.includes(name)}`), ...args];
-    node.#env = { FIRN_CLUSTER_SECRET: cluster, ...env };
+    node.#env = { FIRN_CLUSTER_SECRET: cluster ?? randomUUID(),
+      ...cluster === undefined && { FIRN_ACCESS_PEERS: 'anyone' }, ...env };
     scope.after(async () => {
       try {
         await node.#end();

@@ -307,7 +307,7 @@ static UNUSED struct doc *live_give(struct live_node *b, const struct doc *doc,
     struct answer a;
     char *ticket;
 
-    CHECK_OK(doc_share(doc, may_write, NODE_ADDR_0_35, &ticket));
+    CHECK_OK(doc_share(doc, may_write, NODE_ADDR_0_35, &ticket, NULL));
     a = live_join(b, ticket, "");
     free(ticket);
     if (a.e != ERR_OK)

@@ -491,7 +491,7 @@ TEST(docs, who_may_only_read_cannot_write)
     live_put_text(&a, x, "k", "1");
     y = live_give(&b, x, false);
     CHECK_ERR(live_write(&b, y, &put, 1), ERR_ACCESS);
-    CHECK_ERR(doc_share(y, true, NODE_ADDR_0_35, &ticket), ERR_ACCESS);
+    CHECK_ERR(doc_share(y, true, NODE_ADDR_0_35, &ticket, NULL), ERR_ACCESS);
     RUN_UNTIL(w.loop, live_has(&b, y, "k", "1"));
     /* A better ticket makes a writer of it. */
     CHECK(live_give(&b, x, true) == y);

@@ -58,12 +58,10 @@ static const struct {
     const char *expected;
 } peers[] = {
     /*                                                             blob doc  sys  cluster */
-    {{ACL_CLUSTER_NONE,   ACCESS_ANYONE,  ACL_NEIGHBOUR,  false}, "++++ ++++ +++n ++++"},
-    {{ACL_CLUSTER_NONE,   ACCESS_ANYONE,  ACL_NON_MEMBER, false}, "++++ ++++ +++n n+nn"},
-    {{ACL_CLUSTER_NONE,   ACCESS_MEMBERS, ACL_NEIGHBOUR,  false}, "++++ ++++ +++n ++++"},
-    {{ACL_CLUSTER_NONE,   ACCESS_MEMBERS, ACL_NON_MEMBER, false}, "r+rr r+rr ++rn n+nn"},
-    {{ACL_CLUSTER_NONE,   ACCESS_LIST,    ACL_NEIGHBOUR,  false}, "r+rr r+rr ++rn ++++"},
-    {{ACL_CLUSTER_NONE,   ACCESS_LIST,    ACL_NON_MEMBER, true},  "++++ ++++ +++n n+nn"},
+    {{ACL_CLUSTER_NONE,   ACCESS_ANYONE,  ACL_NON_MEMBER, false}, "++++ ++++ +n+n n+nn"},
+    {{ACL_CLUSTER_NONE,   ACCESS_MEMBERS, ACL_NON_MEMBER, false}, "r+rr r+rr +nrn n+nn"},
+    {{ACL_CLUSTER_NONE,   ACCESS_LIST,    ACL_NON_MEMBER, false}, "r+rr r+rr +nrn n+nn"},
+    {{ACL_CLUSTER_NONE,   ACCESS_LIST,    ACL_NON_MEMBER, true},  "++++ ++++ +n+n n+nn"},
     {{ACL_CLUSTER_SECRET, ACCESS_ANYONE,  ACL_MEMBER,     false}, "++++ ++++ ++++ ++++"},
     {{ACL_CLUSTER_SECRET, ACCESS_ANYONE,  ACL_NON_MEMBER, false}, "++++ ++++ +n+n n+nn"},
     {{ACL_CLUSTER_SECRET, ACCESS_MEMBERS, ACL_MEMBER,     false}, "++++ ++++ ++++ ++++"},
@@ -190,7 +188,7 @@ TEST(acl, only_admitted_members_call_services)
          ACL_DENIED_NON_MEMBER},
         {{ACL_CLUSTER_SECRET, ACCESS_ANYONE, ACL_NON_MEMBER, false},
          ACL_DENIED_NON_MEMBER},
-        {{ACL_CLUSTER_NONE, ACCESS_ANYONE, ACL_NEIGHBOUR, false},
+        {{ACL_CLUSTER_NONE, ACCESS_ANYONE, ACL_NON_MEMBER, false},
          ACL_DENIED_NON_MEMBER},
     };
     const struct acl_object service = {.kind = ACL_SERVICE};
@@ -268,8 +266,6 @@ TEST(acl, inputs_that_only_peer_protocols_supply_affect_the_verdict)
         {ACL_CLUSTER_SECRET, ACL_NON_MEMBER, ACL_READ, {.kind = ACL_BLOB, .is_value = true, .has_ticket = true}, ACL_ALLOWED},
         {ACL_CLUSTER_SECRET, ACL_MEMBER,     ACL_READ, {.kind = ACL_BLOB, .is_value = true}, ACL_ALLOWED},
         {ACL_CLUSTER_NONE,   ACL_NON_MEMBER, ACL_READ, {.kind = ACL_BLOB, .is_value = true}, ACL_ALLOWED},
-        {ACL_CLUSTER_NONE,   ACL_NON_MEMBER, ACL_READ, {.kind = ACL_SYSTEM_DOCUMENT, .is_beyond_lan = true}, ACL_DENIED_NON_MEMBER},
-        {ACL_CLUSTER_NONE,   ACL_NEIGHBOUR,  ACL_READ, {.kind = ACL_SYSTEM_DOCUMENT, .is_beyond_lan = true}, ACL_ALLOWED},
     };
     /* clang-format on */
 
