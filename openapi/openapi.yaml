@@ -217,6 +217,10 @@ paths:
       security: [{token: ["metrics:read"]}]
       tags: [node]
       summary: Metrics in Prometheus' text format
+      description: |
+        Until a password is set, every local account may read this at a loopback address without
+        a token. For accounts other than root and the node's, no label then names an image or a
+        configuration.
       responses:
         "200":
           description: Metric families with the prefixes `firn_` and `process_`.
@@ -2567,6 +2571,9 @@ paths:
         response is `no-cache`, and `ETag` has the hash.
 
         Without `hash`, channels and `latest` are refused with `409` (`image_changes`).
+
+        Until a password is set, every local account may read a URL with `hash` at a loopback
+        address without a token.
       parameters:
         - name: hash
           in: query
@@ -7419,9 +7426,13 @@ components:
       type: http
       scheme: bearer
       description: |
-        Required on non-loopback addresses, unless `http.insecure` is true. Once a password is
-        set, it is required on all addresses, unless `http.local_trust` is true. `Authorization:
+        Until a password is set, root and the node's account need no token at a loopback address,
+        and nobody needs one at an address that `http.insecure` opens. With `http.local_trust`,
+        nobody ever needs one at a loopback address. All other requests require it. `Authorization:
         Basic` with the token as password works as well, and so does the cookie of a session.
+
+        A presented token is always checked, and limits the request. With the header
+        `X-Firn-Login: optional`, an invalid token counts as none.
   parameters:
     BaseAllocated:
       name: allocated
@@ -8359,7 +8370,7 @@ components:
         kind:
           type: string
           enum: [local, owner, token, session, member, nobody]
-          description: "`local`: this address needs no login."
+          description: "`local`: this caller needs no login."
         name: {type: [string, "null"], description: Name of the token or the user.}
         scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
         rules: {$ref: "#/components/schemas/NameRules"}
@@ -8403,7 +8414,7 @@ components:
               name: {type: string}
               has_logins: {type: boolean, description: "It is a full, permanent member."}
               current: {type: boolean, description: It has confirmed all changes that concern it.}
-              open: {type: [boolean, "null"], description: Its local accounts need no login; null if unknown.}
+              open: {type: [boolean, "null"], description: "It has no password, or has `http.local_trust`; null if unknown."}
               url: {type: [string, "null"]}
               tokens_to_review: {type: [string, "null"], description: "The names of its tokens whose `anonymous` is not false, as text that may be shortened."}
 

@@ -42,7 +42,7 @@ if has_outsider 'A non-member cannot download a file by its hash'; then
     exits 4 'does not share' outsider get "$ticket" -o stolen
 fi
 
-# Until a password is set, a node trusts its own machine, and ignores tokens from there.
+# Until a password is set, root and the account of the node need no token.
 if [ -z "$token" ] && grep -Eq '^http://(127\.0\.0\.1|localhost|\[::1\]):' here.url; then
     check 'Local access without a login does not extend to other nodes'
     prints 403 status here "/api/v1/nodes/$there_id/api/v1/node"

@@ -246,20 +246,20 @@ FINDING(PEERS_UNREACHABLE, "peers_unreachable", SEVERITY_NOTICE, "peers",
 FINDING(PINNED_PEERS_OFFLINE, "pinned_peers_offline", SEVERITY_WARNING, "peers",
         "Pinned peers are offline", "Start them, or forget them.",
         .page = "nodes")
-FINDING(MEMBER_OPEN, "member_open", SEVERITY_WARNING, "logins",
-        "A member requires no login",
-        "Set a password for the whole cluster on a full member, and do not set "
-        "http.local_trust.",
-        .command = "sudo firn passwd --cluster", .page = "access")
 FINDING(
-    ANONYMOUS_TOKENS, "anonymous_tokens", SEVERITY_WARNING, "logins",
-    "Tokens were created without a login",
-    "Any local account may have created them. Revoke them on their nodes, and "
-    "replace those that you need.",
-    .cli = "Any local account may have created them. Revoke them on their "
-           "nodes, and replace those that you need. See `sudo firn remote "
-           "status --cluster`.",
-    .command = "sudo firn remote status --cluster", .page = "access")
+    MEMBER_OPEN, "member_open", SEVERITY_WARNING, "logins",
+    "A member requires no login",
+    "Remove http.local_trust from its settings, and restart it. Give tokens "
+    "to the local programs that need access.",
+    .page = "access")
+FINDING(ANONYMOUS_TOKENS, "anonymous_tokens", SEVERITY_WARNING, "logins",
+        "Tokens were created without a login",
+        "Their creator is unknown. Revoke them on their nodes, and "
+        "replace those that you need.",
+        .cli = "Their creator is unknown. Revoke them on their "
+               "nodes, and replace those that you need. See `sudo firn remote "
+               "status --cluster`.",
+        .command = "sudo firn remote status --cluster", .page = "access")
 FINDING(CREDENTIAL_EXPIRING, "credential_expiring", SEVERITY_WARNING, "logins",
         "A token or invitation of the cluster expires within 14 days",
         "Renew it, or revoke it if it is no longer needed.",

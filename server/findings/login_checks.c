@@ -102,8 +102,10 @@ static void check_reports(struct findings *f, bool knows_others)
         if ((!knows_others && !node_id_equal(&m->id, &n->key.id)) ||
             !cluster_access_find_report(k, &m->id, &r))
             continue;
-        name_list_add(r.requires_login && !r.trusts_local ? &closed : &open,
-                      name);
+        if (r.trusts_local)
+            name_list_add(&open, name);
+        else if (r.requires_login)
+            name_list_add(&closed, name);
         if (r.anonymous > 0)
             name_list_add(&anonymous, name);
     }

@@ -31,8 +31,7 @@ void cluster_logins_announce(const struct cli *c, const json_t *reply)
     cli_note(c, "Every node of the cluster, including later ones, will "
                 "permanently require a login.\n"
                 "These will stop working:\n"
-                "  - firn, curl and the dashboard for local accounts without "
-                "a login or sudo\n"
+                "  - curl and the dashboard without a login, also for root\n"
                 "  - overlays that read their base over HTTP without a token\n"
                 "  - scrapes of /metrics without a token");
     cli_note(c, "Root, the node's account, their followers and mounts, the "
@@ -42,8 +41,8 @@ void cluster_logins_announce(const struct cli *c, const json_t *reply)
     json_array_foreach(get_field(reply, "nodes"), i, node)
     {
         if (*api_str(node, "tokens_to_review") != '\0')
-            cli_warn("Review these tokens on %s, which any local account may "
-                     "have created: %s",
+            cli_warn("Review these tokens on %s, which may have been created "
+                     "without a login: %s",
                      api_str(node, "name"), api_str(node, "tokens_to_review"));
     }
 }

@@ -267,9 +267,10 @@ static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
     if (e == ERR_OK && !has_password)
         e = password_set(c, "admin", NULL, NULL, NULL, em);
     if (e == ERR_OK) {
-        cli_note(c, has_password ? "The existing passwords stay valid."
-                                 : "The password of admin is set. Local users "
-                                   "now also need a login, or sudo.");
+        cli_note(c, has_password
+                        ? "The existing passwords stay valid."
+                        : "The password of admin is set. On this machine, curl "
+                          "and browsers now also need a login.");
         e = api_call(c, "PUT", REMOTE_PATH, body, &remote, em);
     }
     if (e == ERR_OK)

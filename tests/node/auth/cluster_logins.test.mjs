@@ -69,6 +69,19 @@ const filesWith = (node, secrets) => readdirSync(node.dir, { recursive: true }).
 });
 
 describe('logins of a cluster', { concurrency: 2, skip: noHost }, () => {
+  test('a member that trusts every local account is reported beside one with a password', async (t) => {
+    const nodes = await Promise.all([start(t, 'a'), start(t, 'b', { args: ['--http.local_trust=true'] }), start(t, 'c')]);
+    const [a, b] = nodes;
+    await formCluster(nodes);
+    await untilSettled(a, ...nodes.slice(1));
+    await a.succeed(['passwd'], { input: 'a local password\n' });
+    for (const node of [a, b])
+      assert.match((await until('the warning appears', () => findingOf(node, 'member_open'))).text, /on b, .* protects a$/);
+    assert.equal(await b.metric('firn_findings{code="member_open",severity="warning"}'), 1);
+    await a.succeed(['user', 'rm', 'admin']);
+    await until('the warning ends', async () => !await findingOf(a, 'member_open'));
+  });
+
   test('one command closes all nodes, and opens remote access on the full members', async (t) => {
     const [a, b] = await startMembers(t, 'ab');
     await b.newToken('planted', 'admin');
@@ -76,14 +89,10 @@ describe('logins of a cluster', { concurrency: 2, skip: noHost }, () => {
     assert.equal(anonymous.status, 403);
     await a.succeed(['passwd'], { input: 'a local password\n' });
     const local = (await logIn(a, 'a local password')).body.token;
-    for (const node of [a, b])
-      assert.match((await until('the warning appears', () => findingOf(node, 'member_open'))).text, /on b, .* a$/);
-    assert.equal(await b.metric('firn_findings{code="member_open",severity="warning"}'), 1);
 
     const { err } = await a.succeed(['remote', 'enable', '--cluster'], { input: `${PASSWORD}\n` });
     assert.match(err, /stop working.*over HTTP without a token.*tokens on b.*: planted/s);
     assert.deepEqual([await statusOf(b), await statusOf(a, local), (await logIn(a, 'a local password')).status], [401, 401, 401]);
-    assert.equal(await findingOf(a, 'member_open'), undefined);
     assert.match((await findingOf(a, 'anonymous_tokens')).text, /on b$/);
     await b.fails(['passwd'], code.failed, /--cluster/, { input: 'another password\n' });
     await b.fails(['token', 'new', 'planted', '--cluster'], code.failed, /already exists/);

@@ -3,8 +3,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { formCluster, startNodes } from '../lib/cluster.mjs';
+import { formCluster, startNode, startNodes } from '../lib/cluster.mjs';
 import { until } from '../lib/wait.mjs';
+
+test('a browser that needs a login is told to get a link, and not asked for a password', { skip: missing }, async (t) => {
+  const node = await startNode(t);
+  await node.untilOwnerToken();
+  // The node treats a proxy's client like another account, which only root could start.
+  const context = await (await openBrowser(t)).newContext({ extraHTTPHeaders: { 'x-forwarded-for': '127.0.0.1' } });
+  const page = await context.newPage();
+  await page.goto(node.url('/'));
+  await page.locator('.login').getByText('sudo firn dashboard').waitFor();
+  assert.equal(await page.locator('input').count(), 0);
+  if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/login-link.png` });
+  await page.goto(await node.output(['dashboard'], { env: { FIRN_DATA_DIR: node.dir } }));
+  await page.getByRole('button', { name: 'Logged in as (owner)' }).waitFor();
+  await page.waitForSelector('.verdict');
+});
 
 test('a login link opens the other nodes, once', { skip: missing }, async (t) => {
   const [alder, birch] = await startNodes(t, ['alder', 'birch']);

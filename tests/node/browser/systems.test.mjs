@@ -25,7 +25,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
   const context = await browser.newContext();
   const [admin, operator] = await Promise.all(['admin', 'operator'].map(async (name) =>
     await atlas.newToken(name, name)));
-  await setPassword(atlas); // without it, every local caller has full access
+  await setPassword(atlas); // without it, the browser needs no login
   const headers = { authorization: `Bearer ${admin}` };
   await context.request.post(atlas.url('/api/v1/session'), { headers: PAGE, data: { password: PASSWORD } });
   const page = await openPage(context, atlas.url('/#/configurations'));

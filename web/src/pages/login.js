@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { asProblem } from '../api/client.js';
-import { FormErrorText, Logo } from '../components/controls.js';
+import { Command, FormErrorText, Logo } from '../components/controls.js';
 import { LoginField } from '../components/login.js';
 import { logIn, userName, wantedLogin } from '../state/login.js';
 /** @import { FormError } from '../components/controls.js' */
@@ -17,9 +17,15 @@ const FirstFields = () => html`
   <p class="muted">This node has no password yet. To set the password of
     <strong>admin</strong>, enter the code from the node’s log, or run
     <code>sudo firn passwd</code> on its machine.</p>
+  <p class="muted">To log in without a password, run <code>sudo firn dashboard</code> there.</p>
   <${LoginField} name="code" label="Code from the log" type="text" autocomplete="off" isFirst />
   <${LoginField} name="password" label="New password" autocomplete="new-password" />
   <${LoginField} name="again" label="Repeat the password" autocomplete="new-password" />`;
+
+const LinkAdvice = () => html`
+  <p>To log in, run this command on the node’s machine, and open the link that it prints.</p>
+  <${Command} text="sudo firn dashboard" />
+  <p class="muted">This node has no password. To set one, run <code>sudo firn passwd</code>.</p>`;
 
 /** Seconds until the next attempt, counting down. */
 function useWait() {
@@ -74,8 +80,7 @@ export function Login() {
         ${method === 'code' && html`<${FirstFields} />`}
         ${isElsewhere && html`<p>Do not enter the cluster’s password on this node. Log in to a full member, or
           run <code>sudo firn dashboard</code> on this node’s machine.</p>`}
-        ${!method && !isElsewhere && html`<p>This node has no password. Run <code>sudo firn passwd</code>
-          on its machine, then reload this page.</p>`}
+        ${!method && !isElsewhere && html`<${LinkAdvice} />`}
         <${FormErrorText} error=${error} />
         ${method && html`
           <button type="submit" class="button primary" disabled=${isBusy || wait > 0}>

@@ -175,7 +175,7 @@ export function Users() {
           The cluster requires a login. Only full, permanent members have its users.<//>` : html`
         <${Empty} icon="access" title="No users yet."
           actions=${html`<${Command} text=${`sudo firn passwd${hasMemberList.value ? ' --cluster' : ''}`} />`}>
-          Until a password is set, everyone on this node’s machine has full access. This command
+          Until a password is set, root and the node’s account need no login. This command
           creates the user admin.<//>`}
     <//>`;
 }

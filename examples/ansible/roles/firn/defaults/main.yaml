@@ -23,7 +23,6 @@ firn_cache: /var/cache/firn-bundle
 # The remaining variables apply to the whole cluster. Give all members the same values.
 
 # The password of the cluster's user admin. It also enables remote access to the members.
-# Without it, every local account of a member has full access.
 firn_password: ""
 # The list of scopes of each token, by its name.
 firn_tokens: {}
