@@ -4,8 +4,9 @@
  *     -> want_go: ask the next node -> want_ended -> contents_came, or again
  *
  * If there is no node left to ask, the content is in contents.missing until
- * contents_look() asks a random neighbour (probe). All nodes may have pruned a superseded value
- * (store/named/superseded.h), so a document stops wanting one that is missing. */
+ * contents_look() asks a random neighbour (probe). No node serves a superseded value to a
+ * non-member, and all may have pruned it (store/named/superseded.h). A document therefore stops
+ * wanting one that is missing. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,8 +55,12 @@ struct content_want {
     bool is_probe;   /* counts in contents.probing */
     bool is_doubted; /* perhaps no entry names it any more */
     bool is_unseen; /* the running scan has found no current entry for it yet */
-    bool is_obsolete;  /* nor at its end */
-    bool is_overdue;   /* counts in contents.overdue */
+    bool is_obsolete; /* nor at its end */
+    bool is_overdue;  /* counts in contents.overdue */
+    struct author_list
+        guests; /* the authors that need a receipt (receipts.h) */
+    uint64_t
+        guest_bytes; /* that the ended transfers have brought from non-members */
     uint64_t transfer; /* its number; 0: none */
     struct transfer_watcher watch;
     struct pull *pull; /* while a caller waits for the transfer; or NULL */
@@ -94,6 +99,7 @@ void contents_clear(struct contents *c)
     while ((w = map_next(&c->by_hash, &it, NULL)) != NULL) {
         assert(list_is_empty(&w->waits));
         transfer_unwatch(&w->watch);
+        free(w->guests.at);
         free(w);
     }
     map_clear(&c->by_hash);
@@ -113,40 +119,40 @@ static bool wants_superseded(const struct doc *doc)
     return purge_has_node_keys(doc);
 }
 
-/* Find or add. `key` is NULL for a caller that waits, which may exceed CONTENTS_MAX. NULL: no
- * memory, or too many. */
-static struct content_want *want_get(struct doc *doc, const struct hash *h,
-                                     uint64_t size, const struct slice *key)
+/* Find or add the want for the content of `e`, of which only the author, key, hash and size are
+ * used. A caller that waits may exceed CONTENTS_MAX. NULL: no memory, or too many. */
+static struct content_want *want_get(struct doc *doc, const struct doc_entry *e,
+                                     bool is_awaited)
 {
-    bool has_key =
-        key != NULL && key->len <= WANT_KEY_MAX && !wants_superseded(doc);
+    bool has_key = e->key.len <= WANT_KEY_MAX && !wants_superseded(doc);
     struct contents *c = &doc->contents;
-    struct content_want *w = map_get(&c->by_hash, h);
+    struct content_want *w = map_get(&c->by_hash, &e->hash);
 
     if (w != NULL) {
         w->is_doubted = w->is_unseen = w->is_obsolete = false;
-        if (key != NULL &&
-            slice_compare(*key, (struct slice){w->key, w->key_len}) != 0)
+        if (slice_compare(e->key, (struct slice){w->key, w->key_len}) != 0)
             w->has_key = false;
+        receipts_note_author(doc, &e->author, &w->guests);
         return w;
     }
-    if (c->by_hash.len >= CONTENTS_MAX && key != NULL) {
+    if (c->by_hash.len >= CONTENTS_MAX && !is_awaited) {
         c->is_unsure = true;
         return NULL;
     }
-    w = calloc(1, sizeof *w + (has_key ? key->len : 0));
-    if (w == NULL || map_set(&c->by_hash, h, w) != ERR_OK) {
+    w = calloc(1, sizeof *w + (has_key ? e->key.len : 0));
+    if (w == NULL || map_set(&c->by_hash, &e->hash, w) != ERR_OK) {
         c->is_unsure = true;
         free(w);
         return NULL;
     }
     w->doc = doc;
-    w->hash = *h;
-    w->size = size;
+    w->hash = e->hash;
+    w->size = e->size;
     w->has_key = has_key;
-    w->key_len = has_key ? key->len : 0;
+    w->key_len = has_key ? e->key.len : 0;
     if (w->key_len > 0)
-        memcpy(w->key, key->ptr, w->key_len);
+        memcpy(w->key, e->key.ptr, w->key_len);
+    receipts_note_author(doc, &e->author, &w->guests);
     w->patience_ms = PATIENCE_FIRST_MS;
     list_init(&w->waits);
     doc->docs->stats.contents_missing++;
@@ -165,6 +171,7 @@ static void want_drop(struct content_want *w)
     map_remove(&doc->contents.by_hash, &w->hash);
     doc->docs->stats.contents_missing--;
     doc->contents.overdue -= w->is_overdue;
+    free(w->guests.at);
     free(w);
 }
 
@@ -234,15 +241,14 @@ static void want_add_from(struct content_want *w, const struct node_id *from)
     w->from[w->from_len++] = *from;
 }
 
-static void want_ended(struct content_want *w, enum err e);
+static void want_ended(struct content_want *w, enum err e, bool is_from_guests);
 
-static void on_small(enum err e, const struct hash *h, void *arg)
+static void on_small(enum err e, const struct hash *h, bool was_sent, void *arg)
 {
     struct content_want *w = arg;
     struct doc *doc = w->doc;
 
-    (void)h;
-    want_ended(w, e);
+    want_ended(w, e, was_sent && !docs_is_member(doc->docs, &w->asked));
     doc_drop(doc);
 }
 
@@ -254,24 +260,53 @@ static enum err ask_small(struct content_want *w, const struct node_id *from)
     node_addr_init(&at, from);
     partners_find_addrs(w->doc, &at);
     e = smalls_get(w->doc->docs->cfg.transfers, &w->hash, &at,
-                   w->doc->shared != NULL, on_small, w);
+                   w->doc->shared != NULL ? SMALLS_SYSTEM : SMALLS_ORDINARY,
+                   on_small, w);
     if (e == ERR_OK)
         doc_hold(w->doc);
     return e;
+}
+
+/* Count the bytes of the transfer that has ended. Have non-members now sent all of the content? */
+static bool add_guest_bytes(struct content_want *w)
+{
+    const struct docs *d = w->doc->docs;
+    struct transfer_info info;
+
+    if (transfer_get(d->cfg.transfers, w->transfer, &info) != ERR_OK ||
+        info.has_base)
+        return false;
+    for (size_t i = 0; i < info.sources_len; i++)
+        if (!docs_is_member(d, &info.sources[i].peer))
+            w->guest_bytes += info.sources[i].bytes;
+    return w->guest_bytes == info.size;
 }
 
 static void on_transfer_done(struct transfer_watcher *watch, enum err e)
 {
     struct content_want *w = LIST_ENTRY(watch, struct content_want, watch);
     struct doc *doc = w->doc;
+    bool is_from_guests = add_guest_bytes(w);
 
     doc->contents.transfers_len--;
     w->transfer = 0;
     close_pull(w);
     doc_hold(doc); /* a waiting caller may delete the document */
-    want_ended(w, e);
+    want_ended(w, e, is_from_guests);
     docs_wake(doc->docs);
     doc_drop(doc);
+}
+
+/* Returns the number of nodes that remain. */
+static size_t remove_members(const struct docs *d, struct node_addr *at,
+                             size_t len)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < len; i++)
+        if (!docs_is_member(d, &at[i].id))
+            at[kept++] = at[i];
+    return kept;
 }
 
 static enum err ask_transfer(struct content_want *w, const struct node_id *from)
@@ -286,6 +321,11 @@ static enum err ask_transfer(struct content_want *w, const struct node_id *from)
         return ERR_LIMIT;
     node_addr_init(&at[0], from);
     rq.sources_len = 1 + partners_list(w->doc, at + 1, ASKED_AT_ONCE);
+    /* If two members exchanged parts of a guest's value, neither would get a receipt. */
+    if (w->guests.len > 0 && !docs_is_member(w->doc->docs, from)) {
+        rq.sources_len = remove_members(w->doc->docs, at, rq.sources_len);
+        rq.skips_search = true;
+    }
     for (size_t i = 0; i < rq.sources_len; i++)
         partners_find_addrs(w->doc, &at[i]);
     w->watch.done = on_transfer_done;
@@ -399,9 +439,13 @@ void contents_entry(struct doc *doc, const struct doc_entry *e,
 {
     struct content_want *w;
 
-    if (e->size == 0 || put->has_content || !policy_wants(&doc->policy, e->key))
+    if (e->size == 0 || !policy_wants(&doc->policy, e->key))
         return;
-    w = want_get(doc, &e->hash, e->size, &e->key);
+    if (put->has_content) {
+        receipts_request(doc, &e->hash, e->size, &e->author);
+        return;
+    }
+    w = want_get(doc, e, false);
     if (w == NULL)
         return;
     if (status == CONTENT_COMPLETE)
@@ -421,7 +465,7 @@ void contents_ready(struct doc *doc, const struct hash *h,
     want_go(w);
 }
 
-void contents_came(struct doc *doc, const struct hash *h, bool is_along)
+void contents_came(struct doc *doc, const struct hash *h)
 {
     struct content_want *w = map_get(&doc->contents.by_hash, h);
     struct doc_event e = {
@@ -429,8 +473,6 @@ void contents_came(struct doc *doc, const struct hash *h, bool is_along)
 
     doc->docs->stats.contents_fetched++;
     docs_notify(doc->docs, &e);
-    if (!is_along || live_has_strangers(doc))
-        live_ready(doc, h);
     /* If a node is asked for it, the answer ends it. */
     if (w == NULL || w->is_asked)
         return;
@@ -486,7 +528,7 @@ static void contents_probed(struct doc *doc, bool is_found)
         probe(doc, &c->probed);
 }
 
-void contents_peer(struct doc *doc, const struct node_id *id)
+static void ask_for_missing(struct doc *doc, const struct node_id *id)
 {
     struct contents *c = &doc->contents;
 
@@ -495,8 +537,21 @@ void contents_peer(struct doc *doc, const struct node_id *id)
     probe(doc, id);
 }
 
-/* An attempt is over. Frees `w` if the content is here. */
-static void want_ended(struct content_want *w, enum err e)
+/* Guests are told of a guest's value only when this node serves it to them. */
+static void announce_fetched(const struct content_want *w, bool is_from_guests)
+{
+    if (is_from_guests && w->guests.len > 0) {
+        receipts_add(w->doc, &w->hash, &w->guests);
+        return;
+    }
+    live_ready(w->doc, &w->hash, LIVE_NO_NOTE);
+    for (size_t i = 0; i < w->guests.len; i++)
+        receipts_request(w->doc, &w->hash, w->size, &w->guests.at[i]);
+}
+
+/* An attempt is over. Frees `w` if the content is here. `is_from_guests`: non-members have sent all
+ * of it. */
+static void want_ended(struct content_want *w, enum err e, bool is_from_guests)
 {
     struct doc *doc = w->doc;
     bool was_probe = w->is_probe;
@@ -513,7 +568,8 @@ static void want_ended(struct content_want *w, enum err e)
     if (e == ERR_OK) {
         drop_note_value(doc, w->has_key ? &(struct slice){w->key, w->key_len}
                                         : NULL);
-        contents_came(doc, &w->hash, false);
+        announce_fetched(w, is_from_guests);
+        contents_came(doc, &w->hash);
     } else if (e == ERR_AGAIN) {
         w->silent = w->asked;
         w->was_silent = true;
@@ -531,13 +587,19 @@ static void want_ended(struct content_want *w, enum err e)
         contents_probed(doc, e == ERR_OK);
 }
 
-static void ask_random(struct doc *doc)
+/* Ask the partner of the latest sync, or else a random one. */
+static void ask_partner(struct doc *doc)
 {
+    struct contents *c = &doc->contents;
     struct node_addr at[8];
     size_t len = partners_list(doc, at, sizeof at / sizeof *at);
+    bool has_synced = c->has_synced;
 
-    if (len > 0)
-        contents_peer(doc, &at[rng_below(len)].id);
+    c->has_synced = false;
+    if (has_synced)
+        ask_for_missing(doc, &c->synced);
+    else if (len > 0)
+        ask_for_missing(doc, &at[rng_below(len)].id);
 }
 
 /* ---- searching the entries ---------------------------------------------*/
@@ -550,11 +612,12 @@ struct content_scan {
     bool wants_superseded;
     struct buf place; /* begin here */
     size_t looks;
-    struct buf lacking; /* hash, size, key length, key; one after the other */
+    struct buf lacking; /* struct lack and its key; one after the other */
     struct db *db;
 };
 
 struct lack {
+    struct node_id author;
     struct hash hash;
     uint64_t size;
     size_t key_len;
@@ -563,7 +626,7 @@ struct lack {
 static enum err check_content(const struct doc_entry *e, void *arg)
 {
     struct content_scan *s = arg;
-    struct lack lack = {e->hash, e->size, e->key.len};
+    struct lack lack = {e->author, e->hash, e->size, e->key.len};
     bool is_skipped = true;
     enum err err = ERR_OK;
 
@@ -611,7 +674,12 @@ static void add_lacking(const struct content_scan *s)
         key = (struct slice){at + sizeof lack, lack.key_len};
         offset += sizeof lack + key.len;
         if (policy_wants(&s->doc->policy, key))
-            w = want_get(s->doc, &lack.hash, lack.size, &key);
+            w = want_get(s->doc,
+                         &(struct doc_entry){.author = lack.author,
+                                             .key = key,
+                                             .hash = lack.hash,
+                                             .size = lack.size},
+                         false);
         if (w != NULL && !list_is_linked(&w->node))
             want_go(w);
     }
@@ -720,22 +788,26 @@ static void finish_review(struct doc *doc, const struct hash *h, bool is_named)
         w->is_doubted = false;
 }
 
+static void review_missing(struct doc *doc);
+
 static void on_reviewed(enum err e, void *arg)
 {
     struct review *r = arg;
     struct doc *doc = r->doc;
+    size_t before = doc->contents.by_hash.len;
 
     for (size_t i = 0; i < r->len && e == ERR_OK && !doc->is_gone; i++)
         finish_review(doc, &r->at[i].hash, r->at[i].is_named);
     doc->contents.is_reviewing = false;
-    if (!doc->is_gone)
-        ask_random(doc);
+    if (!doc->is_gone && doc->contents.by_hash.len < before)
+        review_missing(doc);
+    else if (!doc->is_gone)
+        ask_partner(doc);
     free(r);
     doc_drop(doc);
 }
 
-/* All nodes may have dropped a content of several keys (drop.h). Only a scan shows whether one of
- * those keys still needs it. */
+/* A content of several keys may be superseded in all of them. Only a scan shows that. */
 static void recount_shared(struct doc *doc)
 {
     struct contents *c = &doc->contents;
@@ -743,8 +815,8 @@ static void recount_shared(struct doc *doc)
     bool is_needed = false;
     struct content_want *w;
 
-    if (!doc->drop.may_have_links || doc_is_internal(doc) || c->is_scanning ||
-        now < c->recount_ms || c->recount_changes == doc->partners.changes)
+    if (doc_is_internal(doc) || c->is_scanning || now < c->recount_ms ||
+        c->recount_changes == doc->partners.changes)
         return;
     LIST_FOREACH (it, next, &c->missing)
         is_needed |= !LIST_ENTRY(it, struct content_want, node)->has_key;
@@ -757,8 +829,8 @@ static void recount_shared(struct doc *doc)
     contents_scan(doc);
 }
 
-/* Drop some missing contents that no entry names, the oldest first; then ask a
- * random node for the others. */
+/* Drop missing contents that no current entry names, the oldest first; then ask a
+ * partner for the others. */
 static void review_missing(struct doc *doc)
 {
     struct contents *c = &doc->contents;
@@ -768,7 +840,7 @@ static void review_missing(struct doc *doc)
         return;
     r = list_is_empty(&c->missing) ? NULL : malloc(sizeof *r);
     if (r == NULL) {
-        ask_random(doc);
+        ask_partner(doc);
         return;
     }
     r->doc = doc;
@@ -788,6 +860,13 @@ static void review_missing(struct doc *doc)
     c->is_reviewing = true;
     doc_hold(doc);
     store_step(doc->docs->cfg.store, STORE_WRITE, check_named, on_reviewed, r);
+}
+
+void contents_peer(struct doc *doc, const struct node_id *id)
+{
+    doc->contents.has_synced = true;
+    doc->contents.synced = *id;
+    review_missing(doc);
 }
 
 /* ---- delayed work ------------------------------------------------------*/
@@ -850,11 +929,15 @@ static void on_fetch(struct defer *d)
     want_go(w);
 }
 
-void doc_fetch(struct doc *doc, const struct hash *h, uint64_t size,
+void doc_fetch(struct doc *doc, struct slice key, const struct doc_item *item,
                uint64_t timeout_ms, doc_fetch_fn *done, void *arg)
 {
+    const struct doc_entry e = {.author = item->author,
+                                .key = key,
+                                .hash = item->hash,
+                                .size = item->size};
     struct content_wait *cw = calloc(1, sizeof *cw);
-    struct content_want *w = cw != NULL ? want_get(doc, h, size, NULL) : NULL;
+    struct content_want *w = cw != NULL ? want_get(doc, &e, true) : NULL;
 
     if (w == NULL) {
         free(cw);

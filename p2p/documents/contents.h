@@ -54,6 +54,8 @@ struct contents {
     size_t overdue;    /* contents that are missing because the disk was full */
     bool is_scanning;  /* the entries are searched */
     bool is_reviewing; /* missing contents are compared with the entries */
+    bool has_synced;   /* ask `synced` after that, instead of a random node */
+    struct node_id synced;
     uint64_t recount_ms;      /* loop's time: no scan for a review before it */
     uint64_t recount_changes; /* partners.changes at the last such scan */
 };
@@ -72,9 +74,8 @@ void contents_entry(struct doc *doc, const struct doc_entry *e,
 void contents_ready(struct doc *doc, const struct hash *h,
                     const struct node_id *from);
 
-/* A content is here. `is_along`: it came with its entry, as to all members of
- * the cluster; else it was fetched. */
-void contents_came(struct doc *doc, const struct hash *h, bool is_along);
+/* A content has been stored. The caller announces it. */
+void contents_came(struct doc *doc, const struct hash *h);
 
 /* After a sync with this node, which may have missing contents. */
 void contents_peer(struct doc *doc, const struct node_id *id);

@@ -92,6 +92,12 @@ void docs_get_stats(const struct docs *d, struct docs_stats *out)
     out->syncing = d->syncing;
 }
 
+bool docs_is_member(const struct docs *d, const struct node_id *id)
+{
+    return d->cfg.is_member != NULL ? d->cfg.is_member(id, d->cfg.access_arg)
+                                    : map_get(&d->members, id) != NULL;
+}
+
 void docs_find_addrs(const struct docs *d, struct node_addr *node)
 {
     if (d->cfg.find != NULL)
@@ -131,6 +137,7 @@ struct doc *doc_new(struct docs *d, const struct doc_row *row)
     intake_init(&doc->intake);
     partners_init(&doc->partners);
     contents_init(&doc->contents);
+    receipts_init(&doc->receipts);
     drop_queue_init(&doc->drop);
     value_index_init(&doc->values);
     map_init(&doc->authors.ids, sizeof(struct node_id), SCOPE_AUTHORS_MAX);
@@ -149,6 +156,7 @@ void doc_drop(struct doc *doc)
         return;
     doc->docs->stats.contents_missing -= doc->contents.by_hash.len;
     contents_clear(&doc->contents);
+    receipts_clear(&doc->receipts);
     value_index_drop(&doc->values);
     buf_clear(&doc->drop.keys);
     map_clear(&doc->authors.ids);
@@ -306,6 +314,7 @@ static void on_alarm(struct timer *t, void *arg)
         is_more |= live_look(doc);
         is_more |= partners_look(doc);
         is_more |= contents_look(doc);
+        is_more |= receipts_poll(doc);
         is_more |= resync_look(doc);
         is_more |= authors_poll(doc);
         doc_drop(doc);
@@ -330,6 +339,7 @@ static void on_round_time(struct timer *t, void *arg)
         if (!docs_is_consumer(d, NULL))
             authors_sync(d->at[i]);
         value_index_drop(&d->at[i]->values);
+        receipts_drop_requests(&d->at[i]->receipts);
         signers_write_links(d->at[i]);
         fold_poll(d->at[i]);
     }

@@ -121,6 +121,9 @@ struct docs_config {
     bool is_alone;
     /* Is the access allowed? Must not call back. NULL: always. */
     bool (*may_access)(const struct doc_access *a, void *arg);
+    /* Is this node a member of the cluster? Called with `access_arg`; must not call back.
+     * NULL: only those of docs_member() are. */
+    bool (*is_member)(const struct node_id *id, void *arg);
     /* Was this node a member that no longer is one? Called with `access_arg`; must not call
      * back. May be NULL. */
     bool (*is_removed)(const struct node_id *id, void *arg);
@@ -283,16 +286,24 @@ enum doc_value {
     DOC_VALUE_PENDING, /* call again after docs_config.values_indexed */
     DOC_VALUE_UNKNOWN, /* the entries could not be read */
     DOC_VALUE_NONE,
-    /* No entry refers to the blob, but a member's entry did within the last five minutes. */
+    /* No entry refers to the blob, but it was a value within the last five minutes. */
     DOC_VALUE_DELETED,
-    DOC_VALUE_REPLACED, /* only entries that no read returns refer to the blob (drop.h) */
-    /* An entry refers to the blob. Any writer can name any hash, so this does not prove
-     * that the author ever had the blob. */
+    DOC_VALUE_SUPERSEDED, /* the entries that refer to the blob are not the newest of their keys */
+    /* The others describe the current value of a key. Any writer can name any hash, so a guest's
+     * entry does not prove that its author ever had the blob. */
     DOC_VALUE_OF_GUEST,
+    DOC_VALUE_RECEIVED, /* a guest's value that this node has received for the document */
     DOC_VALUE_OF_MEMBER /* the author belongs to this node or to a member */
 };
 /* Is this blob a value of the document? The result reflects every write that has been acknowledged. */
 enum doc_value doc_find_value(struct doc *doc, const struct hash *h);
+/* Is the node still downloading this value, or recording that it has received it? */
+bool doc_awaits_value(const struct doc *doc, const struct hash *h);
+
+/* Count all stored values of the document as DOC_VALUE_RECEIVED. This is safe only if the guests
+ * could read all blobs of this node until now. A repetition changes nothing. Runs the loop until
+ * the result is on disk, so it must not be called from a callback. Errors of the store. */
+ERR_RESULT enum err doc_adopt_values(struct doc *doc);
 
 /* ---- syncing -----------------------------------------------------------*/
 
@@ -308,6 +319,9 @@ void doc_sync(struct doc *doc, const struct node_addr *peer, doc_sync_fn *done,
 /* Has the peer synced the document or joined its topic since this node started, or is it
  * known to have the document? */
 bool doc_has_peer(const struct doc *doc, const struct node_id *peer);
+
+/* Did a ticket with which this node has joined the document name the peer? */
+bool doc_has_origin(const struct doc *doc, const struct node_id *peer);
 
 /* Has a sync of the document succeeded since this node started? */
 bool doc_has_synced(const struct doc *doc);

@@ -28,6 +28,7 @@
 #include "documents/live.h"
 #include "documents/partners.h"
 #include "documents/purge.h"
+#include "documents/receipts.h"
 #include "documents/renew.h"
 #include "documents/scope.h"
 #include "documents/signers.h"
@@ -54,6 +55,7 @@ struct doc {
     struct intake intake;
     struct partners partners;
     struct contents contents;
+    struct receipts receipts;
     struct resync resync;
     struct purge purge;
     struct drop_queue drop;
@@ -155,6 +157,9 @@ bool docs_compare_clock(struct docs *d, const struct node_id *author,
 /* "this clock is 7200 s ahead of another node's"; false: no such difference was
  * seen in the last ten minutes. */
 bool docs_clock_fault(const struct docs *d, char *out, size_t size);
+
+/* See docs_config.is_member. */
+bool docs_is_member(const struct docs *d, const struct node_id *id);
 
 /* Add the addresses of a peer that other modules know; add our own. */
 void docs_find_addrs(const struct docs *d, struct node_addr *node);

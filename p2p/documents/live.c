@@ -16,8 +16,14 @@
 #include "documents/entry.h"
 #include "documents/session_store.h"
 #include "gossip/gossip.h"
+#include "store/doc_receipts.h"
 
 #define NEIGHBORS_MAX 8 /* of gossip, at most */
+
+struct announcement {
+    struct hash hash;
+    enum live_note note;
+};
 
 /* ---- sending -----------------------------------------------------------*/
 
@@ -142,10 +148,14 @@ static void announce_ready(struct doc *doc)
         l->ready_at = l->ready.len;
     while (l->ready_at < l->ready.len && e == ERR_OK &&
            take_token(doc, LIVE_BURST / 2)) {
-        memcpy(&m.hash, l->ready.ptr + l->ready_at, sizeof m.hash);
+        struct announcement a;
+
+        memcpy(&a, l->ready.ptr + l->ready_at, sizeof a);
+        m.hash = a.hash;
+        m.note = a.note;
         e = send_msg(doc, &m, GOSSIP_NEIGHBORS);
         if (e != ERR_AGAIN)
-            l->ready_at += sizeof m.hash;
+            l->ready_at += sizeof a;
     }
     if (e != ERR_OK && e != ERR_AGAIN)
         log_debug(LOG_DOCS, "cannot announce a value: %s", err_text(e));
@@ -157,11 +167,13 @@ static void announce_ready(struct doc *doc)
         docs_wake(doc->docs);
 }
 
-void live_ready(struct doc *doc, const struct hash *h)
+void live_ready(struct doc *doc, const struct hash *h, enum live_note note)
 {
+    const struct announcement a = {*h, note};
+
     if (!has_neighbors(doc))
         return;
-    if (buf_add(&doc->live.ready, h, sizeof *h) != ERR_OK)
+    if (buf_add(&doc->live.ready, &a, sizeof a) != ERR_OK)
         log_debug(
             LOG_DOCS,
             "cannot announce a value: too many announcements are pending");
@@ -227,6 +239,20 @@ static bool on_check(const uint8_t *bytes, size_t len, void *arg)
             node_id_equal(&m.doc, &doc->row.id));
 }
 
+static void receive_ready(struct doc *doc, const struct live_msg *msg,
+                          const struct gossip_message *m)
+{
+    /* Otherwise a guest's confirmation could pass for that of the member that forwards it. */
+    enum live_note note = m->is_publisher ? msg->note : LIVE_NO_NOTE;
+
+    if (note == LIVE_CONFIRM_REQUEST)
+        receipts_answer(doc, &msg->hash);
+    else
+        contents_ready(doc, &msg->hash, m->from);
+    if (note == LIVE_CONFIRMED)
+        receipts_confirm(doc, &msg->hash, m->from);
+}
+
 static void on_received(struct gossip_topic *t, const struct gossip_message *m,
                         void *arg)
 {
@@ -242,7 +268,7 @@ static void on_received(struct gossip_topic *t, const struct gossip_message *m,
             intake_add(doc, &msg, m->from);
         break;
     case LIVE_CONTENT_READY:
-        contents_ready(doc, &msg.hash, m->from);
+        receive_ready(doc, &msg, m);
         break;
     case LIVE_SYNC_REPORT:
         partners_reported(doc, m->from, msg.heads, msg.heads_len);
@@ -260,6 +286,8 @@ void live_set_neighbor(struct doc *doc, const struct node_id *peer, bool is_up)
 
     partners_neighbor(doc, peer, is_up);
     members_neighbor(doc, peer, is_up);
+    if (is_up)
+        receipts_repeat_requests(doc);
     docs_notify(doc->docs, &e);
 }
 
@@ -333,7 +361,7 @@ static const struct gossip_ops topic_ops = {.is_welcome = is_welcome,
 
 void live_init(struct live *l)
 {
-    buf_init(&l->ready, LIVE_READY_MAX * sizeof(struct hash));
+    buf_init(&l->ready, LIVE_READY_MAX * sizeof(struct announcement));
 }
 
 void live_clear(struct live *l)
@@ -436,6 +464,16 @@ static enum err add_put(const struct live_msg *m, struct buf *out)
     return e == ERR_OK ? buf_add(out, m->content.ptr, m->content.len) : e;
 }
 
+/* iroh ignores the note. */
+static enum err add_ready(const struct live_msg *m, struct buf *out)
+{
+    enum err e = buf_add(out, m->hash.b, HASH_SIZE);
+
+    return e == ERR_OK && m->note != LIVE_NO_NOTE
+               ? buf_add_u8(out, (uint8_t)m->note)
+               : e;
+}
+
 enum err live_msg_write(const struct live_msg *m, struct buf *out)
 {
     size_t before = out->len;
@@ -446,7 +484,7 @@ enum err live_msg_write(const struct live_msg *m, struct buf *out)
     if (m->kind == LIVE_PUT)
         e = add_put(m, out);
     else if (m->kind == LIVE_CONTENT_READY)
-        e = buf_add(out, m->hash.b, HASH_SIZE);
+        e = add_ready(m, out);
     else
         e = add_report(m, out);
     if (e != ERR_OK)
@@ -501,6 +539,16 @@ static enum err read_put(struct cursor *c, struct live_msg *out)
     return e;
 }
 
+static enum err read_ready(struct cursor *c, struct live_msg *out)
+{
+    enum err e = postcard_array(c, out->hash.b, HASH_SIZE);
+    uint8_t note;
+
+    if (e == ERR_OK && cursor_u8(c, &note) && note < LIVE_NOTES)
+        out->note = (enum live_note)note;
+    return e;
+}
+
 enum err live_msg_read(const void *bytes, size_t len, struct live_msg *out)
 {
     struct cursor c;
@@ -513,11 +561,12 @@ enum err live_msg_read(const void *bytes, size_t len, struct live_msg *out)
         return ERR_PARSE;
     out->kind = (enum live_kind)kind;
     out->heads_len = 0;
+    out->note = LIVE_NO_NOTE;
     out->content = (struct slice){0};
     if (kind == LIVE_PUT)
         e = read_put(&c, out);
     else if (kind == LIVE_CONTENT_READY)
-        e = postcard_array(&c, out->hash.b, HASH_SIZE);
+        e = read_ready(&c, out);
     else
         e = read_report(&c, out);
     return e == ERR_OK ? ERR_OK : ERR_PARSE;
@@ -532,6 +581,7 @@ struct intake_item {
     struct node_id from;
     /* The author is a consumer. The forwarding peer has not checked the quota. */
     bool has_quota;
+    bool needs_receipt;
     bool was_held; /* the store already had the content */
     enum entry_fault fault;
     enum err err;
@@ -587,8 +637,13 @@ static void finish_item(struct doc *doc, const struct intake_item *it)
     if (members_skips_gossip(doc, &it->from))
         relay_entry(doc, &it->entry, it->content);
     docs_notify(d, &e);
-    if (it->content.len > 0 && !it->was_held) {
-        contents_came(doc, &it->entry.hash, true);
+    if (it->content.len > 0) {
+        if (!it->was_held)
+            contents_came(doc, &it->entry.hash);
+        /* Stock iroh ignores the attached value, and may have requested it too early. */
+        if (live_has_strangers(doc))
+            live_ready(doc, &it->entry.hash,
+                       it->needs_receipt ? LIVE_CONFIRMED : LIVE_NO_NOTE);
         return;
     }
     /* The sender is asked for the content at once, even if it only passed the
@@ -661,6 +716,10 @@ static enum err store_items(struct db *db, void *arg)
         e = store_content(db, it, b->is_system);
         if (e == ERR_OK)
             e = db_set_put(&at, &it->entry, &it->put);
+        if (e == ERR_OK && it->needs_receipt && it->content.len > 0 &&
+            it->put.outcome != DOC_GOVERNED)
+            e = doc_add_receipt(db, b->number, &it->entry.author,
+                                &it->entry.hash);
     }
     return e;
 }
@@ -787,10 +846,11 @@ void intake_add(struct doc *doc, const struct live_msg *m,
         partners_sync(doc, from);
         return;
     }
-    *it = (struct intake_item){.entry = m->entry,
-                               .from = *from,
-                               .has_quota =
-                                   authors_is_consumer(doc, &m->entry.author)};
+    *it = (struct intake_item){
+        .entry = m->entry,
+        .from = *from,
+        .needs_receipt = receipts_are_needed(doc, &m->entry.author),
+        .has_quota = authors_is_consumer(doc, &m->entry.author)};
     copy_key_and_content(it, m, content_len);
     list_push_back(&in->waiting, &it->node);
     in->len++;

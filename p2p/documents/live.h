@@ -36,6 +36,14 @@ struct gossip_topic;
  * waits for the announcement; Firn also looks for contents by itself. */
 #define LIVE_READY_MAX 65536
 
+/* What a LIVE_CONTENT_READY adds about its value (receipts.h). The numbers are on the wire. */
+enum live_note {
+    LIVE_NO_NOTE,
+    LIVE_CONFIRM_REQUEST, /* the sender has the value, but no receipt */
+    LIVE_CONFIRMED,       /* the sender serves it to the document's guests */
+    LIVE_NOTES
+};
+
 struct live {
     struct gossip_topic *topic; /* NULL: not joined */
     uint64_t
@@ -43,7 +51,7 @@ struct live {
                            time of the loop; each message moves it on */
     bool is_behind;   /* the neighbours lack entries that were written here */
     bool must_sync;   /* and would not notice that by dates */
-    struct buf ready; /* hashes to be announced, from `ready_at` on */
+    struct buf ready; /* struct announcement, from `ready_at` on */
     size_t ready_at;
 };
 
@@ -77,7 +85,7 @@ void live_fall_behind(struct doc *doc);
 /* Entries were written that have no new date: sync with the neighbours soon. */
 void live_sync(struct doc *doc);
 /* Announce a content that has come. */
-void live_ready(struct doc *doc, const struct hash *h);
+void live_ready(struct doc *doc, const struct hash *h, enum live_note note);
 /* Tell the neighbours what a sync has brought: the newest date of each
  * author. */
 void live_report(struct doc *doc, const struct doc_head *heads, size_t len);
@@ -112,6 +120,7 @@ struct live_msg {
     struct slice content;   /* PUT: of the entry, or empty; not checked yet;
                                borrowed */
     struct hash hash;       /* CONTENT_READY */
+    enum live_note note;    /* CONTENT_READY */
     struct doc_head heads[LIVE_HEADS_MAX]; /* SYNC_REPORT: newest first */
     size_t heads_len;
 };

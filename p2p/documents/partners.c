@@ -772,6 +772,11 @@ bool doc_has_peer(const struct doc *doc, const struct node_id *peer)
     return map_get(&doc->partners.by_id, peer) != NULL;
 }
 
+bool doc_has_origin(const struct doc *doc, const struct node_id *peer)
+{
+    return partners_is_origin(doc, peer);
+}
+
 bool doc_has_synced(const struct doc *doc)
 {
     const struct partner *p;

@@ -65,9 +65,9 @@ struct doc_find {
 void doc_find(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
               void *arg);
 
-/* Fetch a content now, whatever the policy says. ERR_OK: it is here.
+/* Fetch the content of an entry now, whatever the policy says. ERR_OK: it is here.
  * ERR_NOT_FOUND: no node that was asked has it; ERR_UNREACHABLE: there is no
  * node to ask; ERR_TIMEOUT; ERR_NO_SPACE, ERR_IO, ERR_READ_ONLY: it cannot be stored. */
 typedef void doc_fetch_fn(enum err e, void *arg);
-void doc_fetch(struct doc *doc, const struct hash *h, uint64_t size,
+void doc_fetch(struct doc *doc, struct slice key, const struct doc_item *item,
                uint64_t timeout_ms, doc_fetch_fn *done, void *arg);

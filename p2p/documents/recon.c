@@ -406,7 +406,7 @@ static enum err status_of(const struct recon_walk *w, const struct doc_entry *e,
 
     /* A tombstone has no content to fetch. */
     if (e->size > 0)
-        err = w->set->has_content(w->set->at, &e->hash, &has);
+        err = w->set->has_content(w->set->at, e, &has);
     *out = has ? CONTENT_COMPLETE : CONTENT_MISSING;
     return err;
 }

@@ -35,7 +35,7 @@ struct recon_set {
     enum err (*walk)(void *at, const struct doc_span *span, doc_walk_fn *fn,
                      void *arg);
     enum err (*put)(void *at, const struct doc_entry *e, struct doc_put *out);
-    enum err (*has_content)(void *at, const struct hash *h, bool *out);
+    enum err (*has_content)(void *at, const struct doc_entry *e, bool *out);
     void *at;
 };
 

@@ -207,11 +207,12 @@ static enum err scoped_walk(void *at, const struct doc_span *span,
     return e;
 }
 
-static enum err scoped_has_content(void *at, const struct hash *h, bool *out)
+static enum err scoped_has_content(void *at, const struct doc_entry *e,
+                                   bool *out)
 {
     const struct sync_scope *s = at;
 
-    return s->all.has_content(s->all.at, h, out);
+    return s->all.has_content(s->all.at, e, out);
 }
 
 struct recon_set scope_restrict(struct sync_scope *s, struct recon_set all)

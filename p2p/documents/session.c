@@ -285,7 +285,8 @@ static enum err continue_answer(struct session *s, const struct recon_set *set)
 static enum err read_step(struct db *db, void *arg)
 {
     struct session *s = arg;
-    struct db_set at = {.db = db, .doc = s->doc};
+    struct db_set at = {
+        .db = db, .doc = s->doc, .hides_superseded = s->hides_superseded};
     struct recon_set set = db_set_ops(&at);
     enum err e = ERR_OK;
 
@@ -332,6 +333,8 @@ void session_read(struct session *s, struct parcel *p)
         s->must_forget = false;
     else
         p->state = PARCEL_STORING;
+    s->hides_superseded = s->cfg.ops->hides_superseded != NULL &&
+                          s->cfg.ops->hides_superseded(s->cfg.arg);
     s->taken = p;
     s->is_answered = false;
     s->is_reading = true;

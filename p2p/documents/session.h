@@ -92,6 +92,8 @@ struct session_ops {
     bool (*yields)(void *arg);
     /* May the entries that the peer has just sent be stored? NULL: yes. */
     bool (*may_store)(void *arg);
+    /* Are superseded values reported to the peer as missing? NULL: no. */
+    bool (*hides_superseded)(void *arg);
     /* Returns why a received entry is dropped, or ENTRY_GOOD; its signatures are not checked yet.
      * May set *has_quota, to which authors_check_quota() then applies. NULL: none is dropped. */
     enum entry_fault (*screen)(const struct doc_entry *e, bool *has_quota,

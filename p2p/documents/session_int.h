@@ -94,9 +94,10 @@ struct session {
                          answered ahead */
 
     enum turn turn;
-    bool has_begun;  /* the first message was sent or received */
-    bool peer_ended; /* its FIN has come */
-    bool is_reading; /* a step that reads is at the store: */
+    bool has_begun;        /* the first message was sent or received */
+    bool peer_ended;       /* its FIN has come */
+    bool hides_superseded; /* for the step that reads; see session_ops */
+    bool is_reading;       /* a step that reads is at the store: */
     enum reading reading;
     struct parcel *taken; /* may be NULL */
     bool forgets;         /* drop what the message before asked */

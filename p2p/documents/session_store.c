@@ -317,11 +317,14 @@ static enum err set_put(void *at, const struct doc_entry *e,
     return db_set_put(at, e, out);
 }
 
-static enum err set_has_content(void *at, const struct hash *h, bool *out)
+static enum err set_has_content(void *at, const struct doc_entry *e, bool *out)
 {
     struct db_set *s = at;
+    enum err err = doc_has_content(s->db, &e->hash, out);
 
-    return doc_has_content(s->db, h, out);
+    return err == ERR_OK && *out && s->hides_superseded
+               ? doc_is_current(s->db, s->doc, e, out)
+               : err;
 }
 
 struct recon_set db_set_ops(struct db_set *at)

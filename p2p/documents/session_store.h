@@ -98,6 +98,7 @@ struct db_set {
     uint64_t
         latest_us; /* entries here that are dated later give way to new ones.
                            UINT64_MAX: none do. Only for puts */
+    bool hides_superseded; /* see session_ops */
 };
 
 /* Store an entry of another node. While our clock was wrong this node may have

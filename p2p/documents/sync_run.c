@@ -197,6 +197,13 @@ static bool on_may_store(void *arg)
     return members_may_write(p->doc, &p->id);
 }
 
+static bool on_hides_superseded(void *arg)
+{
+    const struct sync_run *run = arg;
+
+    return !docs_is_member(run->docs, &run->partner->id);
+}
+
 /* A full member's entries have no quota. Otherwise, two members that have accepted different
  * entries of one consumer would never converge. */
 static enum entry_fault on_screen(const struct doc_entry *e, bool *has_quota,
@@ -224,6 +231,8 @@ static const struct session_ops run_ops = {.asked = on_asked,
                                            .now_us = on_clock,
                                            .yields = on_yields,
                                            .may_store = on_may_store,
+                                           .hides_superseded =
+                                               on_hides_superseded,
                                            .screen = on_screen,
                                            .scope = on_scope};
 

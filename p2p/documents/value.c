@@ -94,7 +94,8 @@ static void on_entry(enum err e, const struct doc_page *page, void *arg)
     else if (left_ms == 0)
         finish_read(r, ERR_TIMEOUT, &r->item, NULL);
     else
-        doc_fetch(r->doc, &r->item.hash, r->item.size, left_ms, on_fetched, r);
+        doc_fetch(r->doc, (struct slice){r->key, r->key_len}, &r->item, left_ms,
+                  on_fetched, r);
 }
 
 static void look_up_entry(struct value_read *r)

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "documents/documents_int.h"
 #include "store/doc_changes.h"
+#include "store/doc_receipts.h"
 
 #define HASH_PREFIX 16    /* bytes; too many to find a second preimage */
 #define STEP_ENTRIES 1000 /* read in one step of the store */
@@ -55,6 +56,12 @@ static bool add_member_author(struct docs *d, const struct node_id *author)
            map_set(&d->member_authors, author, d) == ERR_OK;
 }
 
+bool value_index_is_member(const struct docs *d, const struct node_id *author)
+{
+    return docs_has_author(d, author) ||
+           map_get(&d->member_authors, author) != NULL;
+}
+
 /* ---- slots -------------------------------------------------------------*/
 
 /* The record of one hash. No entry with that hash grants more than `value`, and one entry, the
@@ -63,8 +70,10 @@ struct slot {
     enum doc_value value;
     bool
         is_doubtful; /* the witness may be gone, so only a new scan can decide */
-    bool awaits_scan;  /* the running scan decides */
-    uintptr_t witness; /* the first bits of that entry's mark */
+    bool awaits_scan; /* the running scan decides */
+    /* The first bits of that entry's mark. If it had no receipt, those of its author instead, because
+     * a receipt names only the author. */
+    uintptr_t witness;
 };
 
 /* A slot is packed into the pointer of the map, because an index can have millions of them. */
@@ -76,11 +85,11 @@ struct slot {
 static_assert(DOC_VALUE_NONE > 0 && DOC_VALUE_OF_MEMBER <= SLOT_VALUE,
               "a slot holds every value and is never NULL");
 
-static uintptr_t witness_of(const struct hash *mark)
+static uintptr_t witness_of(const uint8_t *id)
 {
     uintptr_t bits;
 
-    memcpy(&bits, mark->b, sizeof bits);
+    memcpy(&bits, id, sizeof bits);
     return bits & SLOT_WITNESS;
 }
 
@@ -115,11 +124,11 @@ static enum err set_slot(struct value_index *v, const void *key,
 /* What a slot becomes if no entry has its hash. */
 static struct slot vacate_slot(struct slot slot)
 {
-    bool was_of_member =
-        slot.value == DOC_VALUE_OF_MEMBER || slot.value == DOC_VALUE_DELETED;
+    bool was_value =
+        slot.value != DOC_VALUE_NONE && slot.value != DOC_VALUE_OF_GUEST;
 
-    return (struct slot){.value = was_of_member ? DOC_VALUE_DELETED
-                                                : DOC_VALUE_NONE};
+    return (struct slot){.value =
+                             was_value ? DOC_VALUE_DELETED : DOC_VALUE_NONE};
 }
 
 /* ---- changes -----------------------------------------------------------*/
@@ -129,28 +138,46 @@ static bool is_in_use(const struct value_index *v)
     return v->state == VALUES_LOADING || v->state == VALUES_READY;
 }
 
-static enum doc_value classify_author(const struct docs *d,
-                                      const struct node_id *author)
-{
-    return docs_has_author(d, author) ||
-                   map_get(&d->member_authors, author) != NULL
-               ? DOC_VALUE_OF_MEMBER
-               : DOC_VALUE_OF_GUEST;
-}
-
 /* The latest entry becomes the witness, because it probably stays longest. */
 static enum err index_value(struct value_index *v, const struct hash *h,
+                            const struct node_id *author,
                             const struct hash *mark, enum doc_value value)
 {
     struct slot old = get_slot(v, h);
 
     if (value < old.value)
         return ERR_OK;
-    return set_slot(v, h->b,
-                    (struct slot){.value = value,
-                                  .awaits_scan = old.awaits_scan &&
-                                                 value != DOC_VALUE_OF_MEMBER,
-                                  .witness = witness_of(mark)});
+    return set_slot(
+        v, h->b,
+        (struct slot){
+            .value = value,
+            .awaits_scan = old.awaits_scan && value != DOC_VALUE_OF_MEMBER,
+            .witness =
+                witness_of(value == DOC_VALUE_OF_GUEST ? author->b : mark->b)});
+}
+
+static enum doc_value classify_stored(const struct docs *d,
+                                      const struct doc_change *c)
+{
+    if (value_index_is_member(d, &c->author))
+        return DOC_VALUE_OF_MEMBER;
+    return c->has_receipt ? DOC_VALUE_RECEIVED : DOC_VALUE_OF_GUEST;
+}
+
+/* What a slot becomes if the entry of `c` is superseded or removed. */
+static struct slot release_slot(struct slot slot, const struct doc_change *c)
+{
+    bool is_removed = c->kind == DOC_CHANGE_REMOVED;
+
+    if (c->is_sole)
+        return is_removed ? vacate_slot(slot)
+                          : (struct slot){.value = DOC_VALUE_SUPERSEDED};
+    if (slot.value >= DOC_VALUE_OF_GUEST)
+        slot.is_doubtful |= slot.witness == witness_of(c->mark.b) ||
+                            slot.witness == witness_of(c->author.b);
+    else if (!is_removed)
+        slot.value = DOC_VALUE_SUPERSEDED;
+    return slot;
 }
 
 static enum err apply_change(struct doc *doc, const struct doc_change *c)
@@ -158,18 +185,26 @@ static enum err apply_change(struct doc *doc, const struct doc_change *c)
     struct value_index *v = &doc->values;
     struct slot slot = get_slot(v, &c->hash);
 
-    if (c->kind == DOC_CHANGE_STORED)
-        return index_value(v, &c->hash, &c->mark,
-                           classify_author(doc->docs, &c->author));
-    if (slot.value <= DOC_VALUE_DELETED)
-        return ERR_OK;
-    if (c->kind == DOC_CHANGE_REMOVED_LAST)
-        return set_slot(v, c->hash.b, vacate_slot(slot));
-    /* Another author's entry replaces a value only through a link. */
-    if (slot.witness != witness_of(&c->mark) ||
-        (c->kind == DOC_CHANGE_SHADOWED && !doc->drop.may_have_links))
-        return ERR_OK;
-    slot.is_doubtful = true;
+    switch (c->kind) {
+    case DOC_CHANGE_STORED:
+        return index_value(v, &c->hash, &c->author, &c->mark,
+                           classify_stored(doc->docs, c));
+    case DOC_CHANGE_SUPERSEDED:
+    case DOC_CHANGE_REMOVED:
+        slot = release_slot(slot, c);
+        break;
+    case DOC_CHANGE_UNCOVERED:
+        /* Only a scan recognizes the auxiliaries of local authors. */
+        slot.is_doubtful |= slot.value != DOC_VALUE_OF_MEMBER;
+        slot.value = DOC_VALUE_OF_MEMBER;
+        break;
+    case DOC_CHANGE_RECEIPT:
+        if (slot.value != DOC_VALUE_OF_GUEST)
+            return ERR_OK;
+        slot.is_doubtful |= slot.witness != witness_of(c->author.b);
+        slot.value = DOC_VALUE_RECEIVED;
+        break;
+    }
     return set_slot(v, c->hash.b, slot);
 }
 
@@ -198,7 +233,7 @@ static void credit_local_entry(struct value_index *v, const struct doc_entry *e)
     struct slot slot = get_slot(v, &e->hash);
 
     if (slot.value != DOC_VALUE_OF_GUEST ||
-        slot.witness != witness_of(&e->mark))
+        slot.witness != witness_of(e->author.b))
         return;
     slot.value = DOC_VALUE_OF_MEMBER;
     (void)!set_slot(v, e->hash.b, slot);
@@ -208,13 +243,19 @@ void value_index_add(struct doc *doc, const struct doc_entry *e, bool is_local)
 {
     if (doc->shared != NULL && add_member_author(doc->docs, &e->author))
         drop_all_indexes(doc->docs);
-    if (entry_is_link(e))
-        value_index_drop(&doc->values);
     if (is_local && is_in_use(&doc->values))
         credit_local_entry(&doc->values, e);
 }
 
 /* ---- loading -----------------------------------------------------------*/
+
+struct scanned_entry {
+    struct node_id author;
+    struct hash hash, mark;
+    uint64_t size; /* 0: a tombstone, which has no `value` */
+    enum doc_value value;
+    bool lacks_receipt; /* although the blob is local */
+};
 
 struct value_scan {
     struct doc *doc;
@@ -228,30 +269,47 @@ struct value_scan {
     struct author_list auxiliaries; /* of the local authors */
     struct buf place, next_place; /* where this step begins, and the next one */
     struct db *db;
-    struct link_reader links;
+    struct map
+        members; /* their authors, and the local ones: a copy for the store thread */
     /* The results of one step. */
     struct doc_head heads[VALUES_MAX_AUTHORS];
     size_t heads_len;
-    struct {
-        struct node_id author;
-        struct hash hash, mark;
-        bool is_replaced;
-    } entries[STEP_ENTRIES];
+    struct scanned_entry entries[STEP_ENTRIES];
     size_t entries_len;
 };
+
+static enum err classify_entry(const struct value_scan *s,
+                               const struct doc_entry *e, enum doc_value *out)
+{
+    bool is_current, has_receipt;
+    enum err err = doc_is_current(s->db, s->number, e, &is_current);
+
+    *out = is_current ? DOC_VALUE_OF_MEMBER : DOC_VALUE_SUPERSEDED;
+    if (!is_current || map_get(&s->members, &e->author) != NULL)
+        return err;
+    err = doc_has_receipt(s->db, s->number, &e->author, &e->hash, &has_receipt);
+    *out = has_receipt ? DOC_VALUE_RECEIVED : DOC_VALUE_OF_GUEST;
+    return err;
+}
 
 /* ERR_AGAIN: this step is full. */
 static enum err collect_entry(const struct doc_entry *e, void *arg)
 {
     struct value_scan *s = arg;
-    enum err err;
+    enum err err = ERR_OK;
 
-    if (s->entries_len < STEP_ENTRIES && s->links.cost < LINK_STEP_COST) {
-        s->entries[s->entries_len].author = e->author;
-        s->entries[s->entries_len].hash = e->hash;
-        s->entries[s->entries_len].mark = e->mark;
-        return link_is_replaced(s->db, &s->links, e,
-                                &s->entries[s->entries_len++].is_replaced);
+    if (s->entries_len < STEP_ENTRIES) {
+        struct scanned_entry *to = &s->entries[s->entries_len++];
+
+        *to = (struct scanned_entry){.author = e->author,
+                                     .hash = e->hash,
+                                     .mark = e->mark,
+                                     .size = e->size};
+        if (e->size > 0)
+            err = classify_entry(s, e, &to->value);
+        if (err == ERR_OK && to->value == DOC_VALUE_OF_GUEST)
+            err = doc_has_content(s->db, &e->hash, &to->lacks_receipt);
+        return err;
     }
     s->next_place.len = 0;
     err = buf_add(&s->next_place, e->author.b, NODE_ID_LEN);
@@ -268,7 +326,7 @@ static enum err read_values_step(struct db *db, void *arg)
     enum err e;
 
     s->db = db;
-    s->heads_len = s->entries_len = s->links.cost = 0;
+    s->heads_len = s->entries_len = 0;
     if (s->has_author) {
         e = auxiliary_list(db, s->number, &s->author, &s->auxiliaries);
         return e == ERR_OK ? ERR_AGAIN : e;
@@ -331,7 +389,7 @@ static void end_value_scan(struct value_scan *s, enum err e)
     }
     buf_clear(&s->place);
     buf_clear(&s->next_place);
-    link_reader_clear(&s->links);
+    map_clear(&s->members);
     key_wipe(&s->author);
     free(s->auxiliaries.at);
     free(s);
@@ -340,22 +398,33 @@ static void end_value_scan(struct value_scan *s, enum err e)
     doc_drop(doc);
 }
 
-static bool is_auxiliary(const struct value_scan *s,
-                         const struct node_id *author)
+/* Add the authors that the latest step has found. ERR_NOMEM */
+static enum err add_scanned_authors(struct value_scan *s)
 {
-    for (size_t i = 0; i < s->auxiliaries.len; i++)
-        if (node_id_equal(&s->auxiliaries.at[i], author))
-            return true;
-    return false;
+    struct docs *d = s->doc->docs;
+    const void *author;
+    enum err e =
+        s->has_author ? map_set(&s->members, &s->author.id, s) : ERR_OK;
+
+    for (size_t i = 0; i < s->auxiliaries.len && e == ERR_OK; i++)
+        e = map_set(&s->members, &s->auxiliaries.at[i], s);
+    s->auxiliaries.len = 0;
+    for (size_t i = 0; i < s->heads_len; i++)
+        (void)add_member_author(d, &s->heads[i].author);
+    for (size_t it = 0; e == ERR_OK && s->entries_len == 0 &&
+                        map_next(&d->member_authors, &it, &author) != NULL;)
+        e = map_set(&s->members, author, s);
+    return e;
 }
 
-static enum doc_value classify_entry(const struct value_scan *s, size_t i)
+static enum err add_scanned_entry(struct doc *doc,
+                                  const struct scanned_entry *e)
 {
-    if (s->entries[i].is_replaced)
-        return DOC_VALUE_REPLACED;
-    return is_auxiliary(s, &s->entries[i].author)
-               ? DOC_VALUE_OF_MEMBER
-               : classify_author(s->doc->docs, &s->entries[i].author);
+    if (e->lacks_receipt)
+        receipts_request(doc, &e->hash, e->size, &e->author);
+    return e->size > 0 ? index_value(&doc->values, &e->hash, &e->author,
+                                     &e->mark, e->value)
+                       : ERR_OK;
 }
 
 static void on_values_read(enum err e, void *arg);
@@ -377,20 +446,14 @@ static void on_values_read(enum err e, void *arg)
     struct doc *doc = s->doc;
     struct buf used = s->place;
     bool has_more = e == ERR_AGAIN;
-    struct hash tombstone;
 
     if (doc->is_gone || (e != ERR_OK && !has_more)) {
         end_value_scan(s, doc->is_gone ? ERR_CLOSED : e);
         return;
     }
-    for (size_t i = 0; i < s->heads_len; i++)
-        (void)add_member_author(doc->docs, &s->heads[i].author);
-    hash_bytes("", 0, &tombstone);
-    e = ERR_OK;
+    e = add_scanned_authors(s);
     for (size_t i = 0; i < s->entries_len && e == ERR_OK; i++)
-        if (!hash_equal(&s->entries[i].hash, &tombstone))
-            e = index_value(&doc->values, &s->entries[i].hash,
-                            &s->entries[i].mark, classify_entry(s, i));
+        e = add_scanned_entry(doc, &s->entries[i]);
     if (e != ERR_OK || !has_more) {
         end_value_scan(s, e);
         return;
@@ -415,7 +478,7 @@ static bool start_value_scan(struct doc *doc)
     for (size_t i = 0; i < d->len && s->shared_len < DOCS_MAX_SHARED; i++)
         if (d->at[i]->shared != NULL)
             s->shared[s->shared_len++] = d->at[i]->row.number;
-    link_reader_init(&s->links, s->number);
+    map_init(&s->members, sizeof(struct node_id), SIZE_MAX);
     buf_init(&s->place, SIZE_MAX);
     buf_init(&s->next_place, SIZE_MAX);
     if (doc->values.state == VALUES_READY)

@@ -6,8 +6,9 @@
  *
  * A blob request names only a hash, and the store has no index from hashes to entries. Only
  * requests of non-members cause lookups, so most documents never have an index. The index follows
- * the store's changes (store/doc_changes.h). If a hash loses an entry but other entries still refer to
- * it, they may belong to another document. Such a hash is doubtful, and only its lookup waits for a scan.
+ * the store's changes (store/doc_changes.h). If an entry is removed or superseded but other entries
+ * have its hash, they may be superseded too, or belong to another document.
+ * Such a hash is doubtful, and only its lookup waits for a scan.
  *
  * Thread: the loop. */
 #pragma once
@@ -44,6 +45,9 @@ void value_index_drop(struct value_index *v);
 
 /* This entry was stored. `is_local`: this node has written it. */
 void value_index_add(struct doc *doc, const struct doc_entry *e, bool is_local);
+
+/* Is the author known to belong to this node or to a member? */
+bool value_index_is_member(const struct docs *d, const struct node_id *author);
 
 /* This node belongs to another cluster, which has other authors. */
 void value_index_forget_authors(struct docs *d);

@@ -54,6 +54,8 @@ struct store;
     X(GONE_NOTE_TRIM, "DELETE FROM meta WHERE name > 'gone:' "                 \
                       "AND name < 'gone;' AND value < ?1")                     \
     X(META_DELETE, "DELETE FROM meta WHERE name = ?1")                         \
+    X(META_DELETE_BELOW, "DELETE FROM meta WHERE name > ?1 || ':' "            \
+                         "AND name < ?1 || ';'")                               \
     X(DAMAGE_COUNT, "SELECT count(*) FROM meta WHERE name > 'damaged:' "       \
                     "AND name < 'damaged;'")                                   \
     X(DAMAGE_LIST, "SELECT substr(name, 9) FROM meta WHERE name > 'damaged:' " \

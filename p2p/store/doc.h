@@ -233,6 +233,10 @@ ERR_RESULT enum err doc_is_superseded(struct db *db, int64_t doc,
                                       struct slice key, const struct hash *h,
                                       bool *out);
 
+/* Is this stored entry the newest of its key, among all authors? May be called from a doc_walk_fn. */
+ERR_RESULT enum err doc_is_current(struct db *db, int64_t doc,
+                                   const struct doc_entry *e, bool *out);
+
 /* All entries from the key `from` on, with tombstones: in the order of keys,
  * and of each key the newest first. `fn` may call doc_newest() and doc_below(). */
 ERR_RESULT enum err doc_walk_keys(struct db *db, int64_t doc, struct slice from,

@@ -1,6 +1,7 @@
 #include "store/doc_changes.h"
 
 #include "store/doc_int.h"
+#include "store/doc_receipts.h"
 #include "store/store_int.h"
 
 void store_on_doc_changes(struct store *s, store_doc_changes_fn *fn, void *arg)
@@ -13,43 +14,64 @@ void store_on_doc_changes(struct store *s, store_doc_changes_fn *fn, void *arg)
 static enum err add_change(struct db *db, enum doc_change_kind kind,
                            int64_t doc, const struct doc_entry *e)
 {
-    const struct doc_change change = {.kind = kind,
-                                      .doc = doc,
-                                      .author = e->author,
-                                      .hash = e->hash,
-                                      .mark = e->mark};
+    struct doc_change change = {.kind = kind,
+                                .doc = doc,
+                                .author = e->author,
+                                .hash = e->hash,
+                                .mark = e->mark};
+    int64_t refs = 0;
+    enum err err;
 
-    return e->size > 0 ? buf_add(db->docs->changes, &change, sizeof change)
-                       : ERR_OK;
+    if (e->size == 0)
+        return ERR_OK;
+    if (kind == DOC_CHANGE_STORED) {
+        err =
+            doc_has_receipt(db, doc, &e->author, &e->hash, &change.has_receipt);
+    } else {
+        err = refs_count(db, &e->hash, &refs);
+        change.is_sole = refs == (kind == DOC_CHANGE_REMOVED ? 0 : 1);
+    }
+    return err == ERR_OK ? buf_add(db->docs->changes, &change, sizeof change)
+                         : err;
 }
 
-struct shadowing {
+struct key_change {
     struct db *db;
     int64_t doc;
+    struct doc_entry newest; /* without its key */
 };
 
-static enum err add_shadowed(const struct doc_entry *e, void *arg)
+static enum err copy_newest(const struct doc_entry *e, void *arg)
 {
-    const struct shadowing *s = arg;
+    struct key_change *c = arg;
 
-    return add_change(s->db, DOC_CHANGE_SHADOWED, s->doc, e);
+    c->newest = *e;
+    c->newest.key = (struct slice){0};
+    return ERR_OK;
 }
 
-/* Report all entries of the key except the newest, which the index lists first. */
-static enum err add_older_entries(struct db *db, int64_t doc, struct slice key)
+static enum err add_if_superseded(const struct doc_entry *e, void *arg)
 {
-    sqlite3_stmt *st = db_stmt(db, DB_KEY_GET);
-    struct shadowing shadowing = {db, doc};
+    const struct key_change *c = arg;
+
+    return doc_entry_compare(e, &c->newest) < 0
+               ? add_change(c->db, DOC_CHANGE_SUPERSEDED, c->doc, e)
+               : ERR_OK;
+}
+
+static enum err add_superseded(struct key_change *c, struct slice key)
+{
+    sqlite3_stmt *st = db_stmt(c->db, DB_KEY_GET);
     struct node_id author;
     enum err e = ERR_OK;
 
-    sqlite3_bind_int64(st, 1, doc);
+    sqlite3_bind_int64(st, 1, c->doc);
     place_bind_bytes(st, 2, key);
-    for (size_t row = 0; e == ERR_OK && db_next(db, st, &e); row++) {
+    while (e == ERR_OK && db_next(c->db, st, &e)) {
         e = place_column_id(st, 1, &author);
-        if (e == ERR_OK && row > 0)
-            e = db_named(doc_entry_give(db, doc, &author, key, add_shadowed,
-                                        &shadowing));
+        if (e == ERR_OK)
+            e = db_named(doc_entry_give(c->db, c->doc, &author, key,
+                                        add_if_superseded, c));
     }
     sqlite3_reset(st);
     return e;
@@ -58,25 +80,51 @@ static enum err add_older_entries(struct db *db, int64_t doc, struct slice key)
 enum err doc_changes_note_stored(struct db *db, int64_t doc,
                                  const struct doc_entry *e)
 {
+    struct key_change c = {.db = db, .doc = doc, .newest = *e};
+    uint64_t date;
+    bool is_shared;
     enum err err;
 
     if (db->docs->changes == NULL)
         return ERR_OK;
-    err = add_change(db, DOC_CHANGE_STORED, doc, e);
-    return err == ERR_OK ? add_older_entries(db, doc, e->key) : err;
+    err = doc_key_date(db, doc, e->key, &date, &is_shared);
+    if (err == ERR_OK && is_shared)
+        err = doc_newest(db, doc, e->key, NULL, copy_newest, &c);
+    if (err == ERR_OK && doc_entry_compare(e, &c.newest) >= 0)
+        err = add_change(db, DOC_CHANGE_STORED, doc, e);
+    return err == ERR_OK && is_shared ? add_superseded(&c, e->key) : err;
 }
 
 enum err doc_changes_note_removed(struct db *db, int64_t doc,
                                   const struct doc_entry *e)
 {
-    bool is_named;
-    enum err err;
+    return db->docs->changes != NULL
+               ? add_change(db, DOC_CHANGE_REMOVED, doc, e)
+               : ERR_OK;
+}
+
+enum err doc_changes_note_uncovered(struct db *db, int64_t doc,
+                                    struct slice key, uint64_t timestamp)
+{
+    struct key_change c = {0};
+    enum err e;
 
     if (db->docs->changes == NULL)
         return ERR_OK;
-    err = refs_find(db, &e->hash, &is_named);
-    if (err != ERR_OK)
-        return err;
-    return add_change(
-        db, is_named ? DOC_CHANGE_REMOVED : DOC_CHANGE_REMOVED_LAST, doc, e);
+    e = doc_newest(db, doc, key, NULL, copy_newest, &c);
+    if (e == ERR_OK && c.newest.timestamp <= timestamp)
+        e = add_change(db, DOC_CHANGE_UNCOVERED, doc, &c.newest);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+enum err doc_changes_note_receipt(struct db *db, int64_t doc,
+                                  const struct node_id *author,
+                                  const struct hash *h)
+{
+    const struct doc_change change = {
+        .kind = DOC_CHANGE_RECEIPT, .doc = doc, .author = *author, .hash = *h};
+
+    return db->docs->changes != NULL
+               ? buf_add(db->docs->changes, &change, sizeof change)
+               : ERR_OK;
 }

@@ -105,6 +105,19 @@ enum err doc_key_date(struct db *db, int64_t doc, struct slice key,
     return e;
 }
 
+enum err doc_is_current(struct db *db, int64_t doc, const struct doc_entry *e,
+                        bool *out)
+{
+    uint64_t newest;
+    bool is_shared, has_lost_tie = false;
+    enum err err = doc_key_date(db, doc, e->key, &newest, &is_shared);
+
+    if (err == ERR_OK && is_shared && newest == e->timestamp)
+        err = doc_is_superseded(db, doc, e->key, &e->hash, &has_lost_tie);
+    *out = err == ERR_OK && newest == e->timestamp && !has_lost_tie;
+    return err;
+}
+
 static enum err copy_entry(const struct doc_entry *e, void *arg)
 {
     *(struct doc_entry *)arg = *e;

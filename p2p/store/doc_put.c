@@ -225,9 +225,15 @@ static enum err remove_entry(struct db *db, int64_t doc,
         err = refs_remove(db, &e->hash);
     if (err == ERR_OK)
         err = doc_changes_note_removed(db, doc, e);
-    return err == ERR_OK ? db_done(db, doc_entry_stmt(db, DB_ENTRY_DELETE, doc,
-                                                      place_of(other)))
-                         : err;
+    if (err == ERR_OK)
+        err = db_done(
+            db, doc_entry_stmt(db, DB_ENTRY_DELETE, doc, place_of(other)));
+    if (err != ERR_OK)
+        return err;
+    /* e->key pointed into the deleted row. */
+    return doc_changes_note_uncovered(
+        db, doc, (struct slice){other->ptr + NODE_ID_LEN, e->key.len},
+        e->timestamp);
 }
 
 /* ---- contents -----------------------------------------------------------------

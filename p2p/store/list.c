@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/ranges.h"
 #include "store/blob_int.h"
+#include "store/doc_receipts.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
 #include "store/named/automatic.h"
@@ -268,6 +269,8 @@ enum err row_delete(struct db *db, const struct hash *h, const struct row *old)
         e = note_damage(db, h, false);
     if (e == ERR_OK)
         e = row_forget_held(db, h);
+    if (e == ERR_OK)
+        e = doc_delete_receipts(db, h);
     if (e == ERR_OK)
         e = automatic_unmark(db, h);
     if (e == ERR_OK)

@@ -329,7 +329,8 @@ enum err transfer_search(struct transfer *t)
     struct search *s;
     enum err e;
 
-    if (t->search != NULL || t->transfers->peers.holders == NULL)
+    if (t->search != NULL || t->skips_search ||
+        t->transfers->peers.holders == NULL)
         return ERR_OK;
     s = calloc(1, sizeof *s);
     if (s == NULL)

@@ -31,6 +31,7 @@ static void call_done(struct small_fetch *s, enum err e)
 {
     struct smalls *all = owner(s);
     struct hash h = s->hash;
+    bool was_sent = s->was_sent;
     smalls_done_fn *done = s->done;
     void *arg = s->arg;
 
@@ -43,7 +44,7 @@ static void call_done(struct small_fetch *s, enum err e)
     if (!s->is_in_store)
         free_small(s);
     if (done != NULL)
-        done(e, &h, arg);
+        done(e, &h, was_sent, arg);
 }
 
 /* The first of `others` that names another peer takes the place of `s`, with
@@ -127,7 +128,8 @@ static bool take_back(struct small_fetch *s)
 static void on_looked_up(enum err e, struct blob *b, void *arg)
 {
     struct small_fetch *s = arg;
-    bool is_held = e == ERR_OK && blob_is_complete(b);
+    bool is_held =
+        e == ERR_OK && blob_is_complete(b) && s->mode != SMALLS_EVEN_IF_HELD;
 
     blob_unref(b);
     if (take_back(s))
@@ -187,7 +189,8 @@ void small_store(struct small_fetch *s, const void *bytes, size_t len)
     all->stats.bytes += len;
     all->storing++;
     enter_store(s);
-    if (s->is_system)
+    s->was_sent = true;
+    if (s->mode == SMALLS_SYSTEM)
         store_put_small_system(store, &s->hash, bytes, len, on_stored, s);
     else
         store_put_small(store, &s->hash, bytes, len, on_stored, s);
@@ -216,7 +219,7 @@ static enum err new_small(struct smalls *all, const struct hash *h,
 }
 
 enum err smalls_get(struct transfers *ts, const struct hash *h,
-                    const struct node_addr *from, bool is_system,
+                    const struct node_addr *from, enum smalls_mode mode,
                     smalls_done_fn *done, void *arg)
 {
     struct smalls *all = ts->smalls;
@@ -236,7 +239,7 @@ enum err smalls_get(struct transfers *ts, const struct hash *h,
             free_small(s);
         return e;
     }
-    s->is_system = is_system;
+    s->mode = mode;
     s->done = done;
     s->arg = arg;
     all->stats.waiting++;

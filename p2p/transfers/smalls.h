@@ -8,6 +8,7 @@
  * Thread: the loop, for every function and every callback. */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -27,17 +28,25 @@ struct transfers;
  *   ERR_TOO_LARGE  it is larger than SMALLS_MAX_SIZE
  *   ERR_AGAIN      it does not answer: see smalls_hurry()
  *   ERR_UNREACHABLE, ERR_TIMEOUT, ERR_REFUSED, ERR_PROTO: it could not be asked
- *   ERR_CLOSED     p2p is off, or ends; others of the store */
-typedef void smalls_done_fn(enum err e, const struct hash *h, void *arg);
+ *   ERR_CLOSED     p2p is off, or ends; others of the store
+ * `was_sent`: the peer has sent the blob for this very call. */
+typedef void smalls_done_fn(enum err e, const struct hash *h, bool was_sent,
+                            void *arg);
+
+enum smalls_mode {
+    SMALLS_ORDINARY,
+    SMALLS_SYSTEM,      /* see store_put_small_system() */
+    SMALLS_EVEN_IF_HELD /* to learn whether the peer has the blob */
+};
 
 /* Fetch a blob from a peer, unless it is held. `from` is copied; more of its
  * addresses are found as for transfers (transfers_peers.find). ERR_LIMIT:
  * SMALLS_MAX_WAITING wait already; ERR_CLOSED: transfers_free() is under
- * way; ERR_NOMEM: `done` will not run. For `is_system`, see
- * store_put_small_system(). */
+ * way; ERR_NOMEM: `done` will not run. */
 ERR_RESULT enum err smalls_get(struct transfers *ts, const struct hash *h,
-                               const struct node_addr *from, bool is_system,
-                               smalls_done_fn *done, void *arg);
+                               const struct node_addr *from,
+                               enum smalls_mode mode, smalls_done_fn *done,
+                               void *arg);
 
 /* Other peers may have this blob: its fetch ends with ERR_AGAIN when its peer
  * sends nothing for so long, which must not be 0. No error without such a

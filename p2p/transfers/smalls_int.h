@@ -61,7 +61,8 @@ struct small_fetch {
     uint64_t since_ms;     /* when it was asked */
     struct buf got;        /* of an answer in pieces */
     unsigned tries;        /* when the peer was too busy */
-    bool is_system;
+    enum smalls_mode mode;
+    bool was_sent;
     bool is_in_store;     /* the store will answer */
     uint64_t patience_ms; /* see smalls_hurry(); 0: no limit */
 };

@@ -125,6 +125,7 @@ struct transfer_request {
     /* If transfers_peers knows the space of the blob, evict for it before `ready` runs, and fail
      * at once with ERR_NO_SPACE if it does not fit. */
     bool checks_space;
+    bool skips_search; /* for other sources; not saved across a restart */
     /* A restart cancels the transfer, because its owner must first decide whether it is needed. */
     bool is_transient;
     /* A user has given only the hash, so the search may reveal it to non-members. Ignored if there

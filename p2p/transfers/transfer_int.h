@@ -120,6 +120,7 @@ struct transfer {
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */
     uint64_t expected_size;        /* of the request; only reported */
     bool is_name_due;      /* of the request; the end waits for its commit */
+    bool skips_search;     /* see transfer_request */
     bool is_transient;     /* see transfer_request */
     bool is_bare_hash;     /* the same */
     bool is_background;    /* see background.h */

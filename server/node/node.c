@@ -323,6 +323,11 @@ static bool trusts_writers(void *arg)
     return node_has_cluster(arg);
 }
 
+static bool is_member(const struct node_id *id, void *arg)
+{
+    return node_is_member(arg, id);
+}
+
 static bool is_removed(const struct node_id *id, void *arg)
 {
     const struct node *n = arg;
@@ -378,6 +383,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.may_access = node_may_access_doc;
     cfg.values_indexed = node_access_resume;
     store_on_decided(n->store, node_access_resume, n);
+    cfg.is_member = is_member;
     cfg.is_removed = is_removed;
     cfg.has_rejoined = has_rejoined;
     cfg.roles = &node_doc_roles;

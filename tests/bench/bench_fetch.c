@@ -294,7 +294,7 @@ static void print_run(const struct transfer_info *info, double s, double cpu)
 
 static uint64_t missing;
 
-static void on_small(enum err e, const struct hash *h, void *arg)
+static void on_small(enum err e, const struct hash *h, bool was_sent, void *arg)
 {
     if (e != ERR_OK)
         die(err_text(e));
@@ -321,8 +321,8 @@ static void get_each(struct node *n, const struct hash *root,
     h = (const struct hash *)(const void *)blob_data(b);
     missing = opt.children;
     for (uint64_t i = 0; i < opt.children; i++)
-        if (smalls_get(n->transfers, &h[i], from, false, on_small, NULL) !=
-            ERR_OK)
+        if (smalls_get(n->transfers, &h[i], from, SMALLS_ORDINARY, on_small,
+                       NULL) != ERR_OK)
             die("cannot ask for a child");
     while (missing > 0)
         loop_run_once(n->loop, 100);

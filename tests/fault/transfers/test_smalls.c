@@ -29,7 +29,7 @@ static void add_many(struct hash h[MANY], uint64_t salt)
     RUN_UNTIL(world.loop, left == 0);
 }
 
-static void on_done(enum err e, const struct hash *h, void *arg)
+static void on_done(enum err e, const struct hash *h, bool was_sent, void *arg)
 {
     CHECK(waiting > 0);
     waiting--;
@@ -40,7 +40,8 @@ static void on_done(enum err e, const struct hash *h, void *arg)
 static void want(const struct hash *h, void *arg)
 {
     waiting++;
-    if (smalls_get(b.transfers, h, &a.at, false, on_done, arg) != ERR_OK) {
+    if (smalls_get(b.transfers, h, &a.at, SMALLS_ORDINARY, on_done, arg) !=
+        ERR_OK) {
         CHECK(arg == NULL);
         waiting--;
     }

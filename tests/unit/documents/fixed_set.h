@@ -99,7 +99,8 @@ static enum err fixed_put(void *at, const struct doc_entry *e,
     return ERR_OK;
 }
 
-static enum err fixed_has_content(void *at, const struct hash *h, bool *out)
+static enum err fixed_has_content(void *at, const struct doc_entry *e,
+                                  bool *out)
 {
     *out = true;
     return ERR_OK;

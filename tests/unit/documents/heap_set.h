@@ -208,10 +208,10 @@ static enum err heap_put(void *at, const struct doc_entry *e,
     return ERR_OK;
 }
 
-static enum err heap_has_content(void *at, const struct hash *h, bool *out)
+static enum err heap_has_content(void *at, const struct doc_entry *e, bool *out)
 {
     (void)at;
-    (void)h;
+    (void)e;
     *out = true;
     return ERR_OK;
 }

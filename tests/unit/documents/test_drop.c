@@ -81,7 +81,7 @@ TEST(drop, a_value_stays_until_its_last_key_in_any_document_is_deleted)
     CHECK(find_access() == DOC_VALUE_OF_MEMBER);
     set(&owner, "token", NULL);
     CHECK(has_secret(&owner));
-    CHECK(find_access() == DOC_VALUE_REPLACED);
+    CHECK(find_access() == DOC_VALUE_SUPERSEDED);
     owner.doc = docs_find(owner.node.docs, "notes");
     set(&owner, "token", NULL);
     retry_drops();

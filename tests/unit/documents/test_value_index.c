@@ -74,7 +74,7 @@ TEST(value_index, an_auxiliary_with_a_link_replaces_a_value)
     CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_MEMBER);
     set(&owner, "token", "next");
     CHECK(find_now(owner.doc, "next") == DOC_VALUE_OF_MEMBER);
-    CHECK(find(owner.doc, "secret") == DOC_VALUE_REPLACED);
+    CHECK(find(owner.doc, "secret") == DOC_VALUE_SUPERSEDED);
     close_all();
 }
 

@@ -17,7 +17,7 @@ struct tally {
 
 static struct tally tally;
 
-static void on_done(enum err e, const struct hash *h, void *arg)
+static void on_done(enum err e, const struct hash *h, bool was_sent, void *arg)
 {
     struct tally *t = arg;
 
@@ -27,14 +27,16 @@ static void on_done(enum err e, const struct hash *h, void *arg)
     if (t->again == NULL)
         return;
     t->waiting++;
-    CHECK_OK(smalls_get(b.transfers, h, &t->again->at, false, on_done, t));
+    CHECK_OK(
+        smalls_get(b.transfers, h, &t->again->at, SMALLS_ORDINARY, on_done, t));
     t->again = NULL;
 }
 
 static void want(const struct hash *h, const struct node_addr *from)
 {
     tally.waiting++;
-    CHECK_OK(smalls_get(b.transfers, h, from, false, on_done, &tally));
+    CHECK_OK(
+        smalls_get(b.transfers, h, from, SMALLS_ORDINARY, on_done, &tally));
 }
 
 static void await_all(void)
