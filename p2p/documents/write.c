@@ -15,6 +15,7 @@
 
 #include "base/workers.h"
 #include "documents/documents_int.h"
+#include "documents/purge.h"
 #include "documents/write_step.h"
 
 #define WRITER_BATCH 512 /* writes; some milliseconds of the store thread */
@@ -391,6 +392,8 @@ static struct write_batch *new_batch(struct write_job *j)
     }
     b->job = j;
     b->step.is_system = doc->shared != NULL;
+    /* These documents have the nodes' own records, whose readers interpret each author's tombstones. */
+    b->step.keeps_hidden = purge_has_node_keys(doc);
     b->number = ++doc->writer.batches;
     j->taken += len;
     return b;

@@ -390,9 +390,9 @@ static struct write_tombstone *new_tombstone(size_t write, struct slice key,
 
 /* ---- deleting a key that another author has deleted ------------------------
  *
- * Another author's tombstone only hides this author's value, which new guests would still receive.
- * The deletion therefore withdraws that value, although it reports a missing key. Its tombstone is
- * dated just after the value, so that it cannot hide a newer value that has yet to arrive. */
+ * Another author's tombstone only hides this author's value, which can still be read by its author's id.
+ * The deletion therefore withdraws that value. Its tombstone is dated just after the value, so that it
+ * cannot hide a newer value that has yet to arrive. */
 
 /* Find the key's newest entry by the author or its auxiliaries. */
 static enum err find_own_entry(struct db *db, const struct write_step *s,
@@ -455,7 +455,7 @@ static enum err withdraw_hidden_value(struct db *db, struct write_step *s,
     size_t rank = 0;
     uint64_t date;
     bool is_shared = false;
-    enum err e = s->is_system
+    enum err e = s->keeps_hidden
                      ? ERR_OK
                      : doc_key_date(db, s->doc, key, &date, &is_shared);
 
@@ -474,6 +474,7 @@ static enum err withdraw_hidden_value(struct db *db, struct write_step *s,
     }
     s->is_latest = false;
     s->has_led = true;
+    s->has_deleted = true;
     list_push_back(&s->tombstones, &t->node);
     return put_entry(db, s, &t->entry);
 }
@@ -487,8 +488,9 @@ static enum err write_one(struct db *db, struct write_step *s, size_t i)
     enum err e;
 
     if (w->content == DOC_NOTHING && w->is_new) {
+        e = withdraw_hidden_value(db, s, i, w->key);
         w->err = s->has_deleted ? ERR_OK : ERR_NOT_FOUND;
-        return withdraw_hidden_value(db, s, i, w->key);
+        return e;
     }
     e = correct_entry(db, s, i);
     if (e == ERR_CLOCK)

@@ -31,7 +31,8 @@ struct write_tombstone {
 
 struct write_step {
     int64_t doc;
-    bool is_system;             /* set by the caller; see doc_put_content() */
+    bool is_system;    /* set by the caller; see doc_put_content() */
+    bool keeps_hidden; /* set by the caller: a deletion withdraws no value */
     struct key doc_key, author; /* private copies */
     struct doc_write *writes;   /* borrowed */
     struct doc_entry *entries;  /* one for each; keys are borrowed from it */
@@ -48,8 +49,9 @@ struct write_step {
     struct key *auxiliaries; /* from rank 1 on, as far as they were needed */
     size_t auxiliaries_len;
     struct buf
-        longer_key;   /* the last one that writes[at] has visited, or empty */
-    bool has_deleted; /* writes[at] has deleted a longer key */
+        longer_key; /* the last one that writes[at] has visited, or empty */
+    bool
+        has_deleted; /* writes[at] has deleted a longer key, or withdrawn a value */
     struct list
         tombstones; /* of the last run; the caller may take and free them */
 };
@@ -73,7 +75,8 @@ void write_step_sign(struct write_step *s, size_t begin, size_t end);
  * store's, and undoes this run. */
 ERR_RESULT enum err write_step_run(struct db *db, struct write_step *s);
 bool write_step_is_done(const struct write_step *s);
-/* Did this finished write store entries[i]? A deletion may have found only longer keys. */
+/* Did this finished write store entries[i]? A deletion may have found only longer keys,
+ * or a hidden value. */
 bool write_step_has_entry(const struct write_step *s, size_t i);
 
 /* What the last run did is on disk; or it failed, and the rest fails too. */

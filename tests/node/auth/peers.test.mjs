@@ -296,8 +296,8 @@ test('the author withdraws a value whose key another member has deleted', async 
     await member.api('DELETE', `/docs/${doc}/entries/${key}`);
     await until('the key is deleted', async () => !await hasEntry(host, doc, { key }));
   }
-  assert.equal((await host.call('DELETE', `/api/v1/docs/${doc}/entries/${single.key}`)).status, 404);
-  assert.equal((await host.call('DELETE', `/api/v1/docs/${doc}/entries/${prefixed.key.slice(0, -1)}?prefix=true`)).status, 404);
+  assert.equal((await host.call('DELETE', `/api/v1/docs/${doc}/entries/${single.key}`)).status, 204);
+  assert.equal((await host.call('DELETE', `/api/v1/docs/${doc}/entries/${prefixed.key.slice(0, -1)}?prefix=true`)).status, 204);
   for (const { hash } of [single, prefixed]) {
     assert.equal(await guest.canFetch(host, hash), false);
     await until('the member has removed the value', async () => (await member.call('HEAD', `/api/v1/blobs/${hash}`)).status === 404);

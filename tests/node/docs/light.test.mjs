@@ -4,12 +4,13 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 
+import { code } from '../lib/cli.mjs';
 import { admit, formCluster, startNodes } from '../lib/cluster.mjs';
 import { FirnDoc } from '../lib/docs.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { sql, untilValueStored } from '../lib/stored.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const skip = lacking('sqlite3');
 const scope = fileScope();
@@ -47,6 +48,25 @@ before(async () => {
 });
 
 test('the earlier entries of a demoted member arrive', { skip }, () => untilKey(host, earlyKey));
+
+test('a withdrawal removes a value of the cluster from members and consumers', { skip }, async () => {
+  const nodes = [a, b, other, host];
+  const [{ id: author }] = (await a.api('GET', '/authors')).items;
+  const statusOn = async (node, doc, key) => (await node.call('GET', `/api/v1/docs/${doc}/entries/${key}`)).status;
+  // The longer key makes an auxiliary author sign that withdrawal.
+  for (const [doc, ...keys] of [['metadata', 'token'], ['cluster-config', 'token', 'token_url']]) {
+    for (const key of keys) await new FirnDoc(a, doc).put(key, `${key} in ${doc}`);
+    for (const node of nodes) await untilValueStored(node, doc, 'token', `token in ${doc}`);
+    await b.succeed(['docs', 'rm', doc, 'token']);
+    await untilEqual(() => statusOn(a, doc, 'token'), 404);
+    assert.equal(await statusOn(host, doc, `token?author=${author}`), 200);
+    await host.fails(['docs', 'rm', doc, 'token'], code.failed, /consumer/);
+    await a.succeed(['docs', 'rm', doc, 'token']);
+    for (const node of nodes) await untilEqual(() => statusOn(node, doc, `token?author=${author}`), 404);
+    await a.fails(['docs', 'rm', doc, 'token'], code.notFound, /token/);
+  }
+  assert.equal(await statusOn(host, 'cluster-config', 'token_url'), 200);
+});
 
 test('the fleet view shows other consumers at once, and stays current', { skip }, async () => {
   for (const member of [a, b]) await untilKey(member, `node/${host.id}/`);

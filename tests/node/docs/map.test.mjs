@@ -38,13 +38,14 @@ function applyLine({ key, value, prefix }, view, merged, own) {
   const namedIn = (map) => Object.keys(map).filter((each) => (prefix ? each.startsWith(key) : each === key));
   const named = namedIn(view);
   // An author also withdraws its own values of keys that another author has deleted.
-  for (const each of namedIn(own)) delete own[each];
+  const withdrawn = namedIn(own);
+  for (const each of withdrawn) delete own[each];
   for (const map of [view, merged, own]) {
     for (const each of named) delete map[each];
     if (value) map[key] = value;
   }
   if (value) return isNew ? 201 : 200;
-  return named.length > 0 ? 204 : 404;
+  return named.length + withdrawn.length > 0 ? 204 : 404;
 }
 
 test(`three writers agree with a map through partitions, restarts and folds (seed ${SEED})`,

@@ -350,13 +350,14 @@ TEST(drop, the_removal_checks_that_the_same_entry_is_still_superseded)
     close_all();
 }
 
-/* The other writer deletes the key first. Then the owner's deletion finds no key. */
+/* The other writer deletes the key first. The owner's deletion then succeeds once. */
 static void delete_twice(const char *key)
 {
     sync_both();
     set(&other, key, NULL);
     sync_both();
     CHECK(has_secret(&owner));
+    CHECK_OK(live_put_text(&owner.node, owner.doc, key, NULL).err);
     CHECK_ERR(live_put_text(&owner.node, owner.doc, key, NULL).err,
               ERR_NOT_FOUND);
     RUN_UNTIL(world.loop, !has_secret(&owner));

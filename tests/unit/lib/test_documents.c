@@ -129,6 +129,13 @@ TEST(lib_documents, a_document_is_the_same_on_two_nodes)
     check_value(a, "settings", "motd", "good bye", 8);
     firn_watch_close(watch);
 
+    /* The second deletion withdraws the superseded value of `a`. */
+    CHECK_FIRN(firn_doc_delete(b, "theirs", "motd", &error));
+    CHECK_FIRN(firn_doc_sync(b, "theirs", &error));
+    CHECK_FIRN(firn_doc_delete(a, "settings", "motd", &error));
+    CHECK_REFUSED(firn_doc_delete(a, "settings", "motd", &error),
+                  FIRN_NOT_FOUND);
+
     /* Who may only read cannot write, and cannot let others write. */
     CHECK_FIRN(firn_doc_share(a, "settings", 0, &read_only, &error));
     CHECK_FIRN(firn_doc_leave(b, "theirs", &error));
