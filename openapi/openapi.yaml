@@ -4301,6 +4301,9 @@ paths:
         Deletes the key on all nodes by replicating a tombstone. Longer keys that begin with
         this key are deleted only with `prefix=true`. As for `PUT`, the response is `409`
         (`doc_clock`) if a clock is wrong.
+
+        If another author has already deleted the key, the request withdraws the value that this
+        author has written. The response is `404` only if there is no such value either.
       parameters:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
@@ -8472,7 +8475,7 @@ components:
         password: {type: string, minLength: 8, maxLength: 256, description: Required for a new user.}
         cluster: {type: boolean, description: "Set a user of the cluster. All nodes then require a login. An unchanged user keeps its logins."}
         role: {$ref: "#/components/schemas/Role"}
-        rules: {$ref: "#/components/schemas/NameRules", description: "If absent, the rules stay unless the role changes. A new user with rules has the default role `limited`."}
+        rules: {$ref: "#/components/schemas/NameRules", description: "If absent, the rules stay unless the role changes. A new user with rules has the default role `limited`; an empty list then requires `role`."}
     Scope:
       type: string
       enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import", "configs:read", "configs:follow", "configs:publish", "services:call", "trust:read"]

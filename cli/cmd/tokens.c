@@ -97,18 +97,32 @@ static json_t *scopes_of(const struct opts *o)
     return split_list(list);
 }
 
-enum err login_add_rules(json_t *body, const char *list, struct errmsg *em)
+enum err login_check_rules(const struct opts *o, const char *alternative,
+                           struct errmsg *em)
 {
+    const char *list = opts_value(o, "rule");
+
     if (list == NULL)
         return ERR_OK;
     /* As after `--rule "$RULES"` with an unset variable. */
-    if (list[strspn(list, " ,")] == '\0')
-        cli_warn("--rule is empty, so no rule restricts the access.");
+    if (list[strspn(list, ", \t\r\n")] == '\0') {
+        err_set(em,
+                "--rule is empty. Give a rule, or use --%s alone for "
+                "access to all names.",
+                alternative);
+        return ERR_INVALID;
+    }
     if (!utf8_is_text(list, strlen(list))) {
         err_set(em, "--rule: a rule must be UTF-8 text");
         return ERR_INVALID;
     }
-    return json_object_set_new(body, "rules", split_list(list)) == 0
+    return ERR_OK;
+}
+
+enum err login_add_rules(json_t *body, const char *list)
+{
+    return list == NULL ||
+                   json_object_set_new(body, "rules", split_list(list)) == 0
                ? ERR_OK
                : ERR_NOMEM;
 }
@@ -134,6 +148,8 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
     json_auto_t *body = NULL, *token = NULL;
     enum err e = opts_number(o, "days", &days, em);
 
+    if (e == ERR_OK)
+        e = login_check_rules(o, "scope", em);
     if (e != ERR_OK)
         return e;
     body =
@@ -147,7 +163,7 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
         json_object_set_new(body, "cluster", json_true());
         http_prefer_socket(c->http);
     }
-    e = login_add_rules(body, opts_value(o, "rule"), em);
+    e = login_add_rules(body, opts_value(o, "rule"));
     if (e == ERR_OK)
         e = api_call(c, "POST", TOKENS_PATH, body, &token, em);
     cluster_logins_warn(token);

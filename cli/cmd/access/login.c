@@ -93,7 +93,7 @@ enum err password_set(struct cli *c, const char *user, const char *role,
         json_object_set_new(body, "role", json_string(role));
     if (cluster_reply != NULL)
         json_object_set_new(body, "cluster", json_true());
-    e = login_add_rules(body, rules, em);
+    e = login_add_rules(body, rules == NULL && role != NULL ? "" : rules);
     if (e == ERR_OK)
         e = thing_call(c, &t, body, cluster_reply, em);
     return e;
@@ -129,10 +129,11 @@ static enum err cmd_passwd(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     const char *user = opts_args(o) > 0 ? opts_arg(o, 0) : "admin";
-    enum err e;
+    enum err e = login_check_rules(o, "role", em);
 
     http_prefer_socket(c->http);
-    e = check_may_set_password(c, em);
+    if (e == ERR_OK)
+        e = check_may_set_password(c, em);
     if (e == ERR_OK && opts_has(o, "cluster"))
         return set_cluster_password(c, o, user, em);
     if (e == ERR_OK)
@@ -568,6 +569,8 @@ const struct cmd login_commands[] = {
          "Users other than admin are viewers unless --role is given. With\n"
          "--rule, a new user has the role limited, and can use only those "
          "names.\n"
+         "An existing user keeps the role and the rules, but --role without\n"
+         "--rule removes the rules.\n"
          "\n"
          "Setting the first password requires root or the account that runs\n"
          "the node. Afterwards, curl and browsers need a login under these\n"

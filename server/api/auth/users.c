@@ -829,17 +829,19 @@ static void finish_user_put(struct call *c)
     change_user_if(c, save_user);
 }
 
-static void read_role(struct json_in *in, struct password_job *p)
+/* Returns false if the field is absent. */
+static bool read_role(struct json_in *in, struct password_job *p)
 {
     const char *role = json_in_text(in, "role");
 
     if (role == NULL)
-        return;
+        return false;
     if (!users_is_role(role))
         json_in_refuse(in, "role",
                        "the role must be limited, viewer, operator or admin");
     else
         snprintf(p->role, sizeof p->role, "%s", role);
+    return true;
 }
 
 /* Read the role and the rules. `old` is zeroed for a new user. A new role discards the old rules. */
@@ -853,7 +855,11 @@ static void read_rights(struct json_in *in, struct password_job *p,
 
     snprintf(p->role, sizeof p->role, "%s",
              old->role[0] != '\0' ? old->role : role);
-    read_role(in, p);
+    /* The default role would give more than the rules that the caller has failed to fill in. */
+    if (!read_role(in, p) && has_rules && !rules_any(&p->rules) &&
+        old->role[0] == '\0')
+        json_in_refuse(in, "rules",
+                       "a new user needs at least one rule, or a role");
     if (!has_rules && strcmp(p->role, old->role) == 0)
         p->rules = old->rules;
     json_in_check_rules(in, &p->rules, scope_parse(p->role));

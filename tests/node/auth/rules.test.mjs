@@ -252,6 +252,38 @@ test('name rules', async (t) => {
     for (const call of logins) assert.equal(await statusOf(call('GET', '/images/ci-a/1')), 401);
   });
 
+  await t.test('an empty value never widens a right', async () => {
+    const options = { env: ownerEnv(node), input: `${PASSWORD}\n` };
+    const lists = async () => Promise.all(['/users', '/tokens', '/cluster/invitations'].map(async (path) =>
+      (await admin(node, 'GET', path)).items.map(({ used, ...item }) => item)));
+    const before = await lists();
+    for (const command of [['token', 'new', 'x'], ['token', 'new', 'x', '--scope', 'admin'], ['passwd', 'ben'], ['passwd', 'anna']]) {
+      for (const rule of [['--rule', ''], ['--rule', ' \t'], ['--rule', ','], ['--rule=', '--rule=']])
+        await node.fails([...command, ...rule], code.usage, /--rule is empty/, options);
+    }
+    for (const [message, ...args] of [[/scope/, 'token', 'new', 'x', '--scope', ''], [/scope/, 'token', 'new', 'x', '--scope', ','],
+      [/--days/, 'token', 'new', 'x', '--days', ''], [/PATTERN/, 'token', 'new', 'x', '--rule', 'images:write='],
+      [/role/, 'passwd', 'ben', '--role', ''], [/--expires/, 'cluster', 'invite', '--expires', '']])
+      await node.fails(args, code.usage, message, options);
+    const call = client(node, asOwner(node).headers);
+    for (const json of [{ rules: [] }, { rules: [''] }, { rules: '' }, { role: '' }])
+      assert.equal(await statusOf(call('PUT', '/users/ben', { json: { password: PASSWORD, ...json } })), 400);
+    for (const json of [{}, { scopes: [], rules: [] }, { scopes: [''] }, { scopes: ['viewer'], expires_s: 0 }, { scopes: ['viewer'], expires_s: '' }])
+      assert.equal(await statusOf(call('POST', '/tokens', { json: { name: 'x', ...json } })), 400);
+    assert.deepEqual(await lists(), before);
+  });
+
+  await t.test('a new password keeps the rules, and --role alone removes them', async () => {
+    const rightsAfter = async (...flags) => {
+      await node.succeed(['passwd', 'ben', ...flags], { env: ownerEnv(node), input: `${PASSWORD}\n` });
+      const { role, rules } = await admin(node, 'GET', '/users/ben');
+      return [role, ...rules];
+    };
+    assert.deepEqual(await rightsAfter('--role', 'viewer', '--rule', 'images:write=ci-*'), ['viewer', 'images:write=ci-*']);
+    assert.deepEqual(await rightsAfter(), ['viewer', 'images:write=ci-*']);
+    assert.deepEqual(await rightsAfter('--role', 'viewer'), ['viewer']);
+  });
+
   await t.test('a download that a member refuses is a 403, and both nodes audit it', async () => {
     const { hash } = await admin(node, 'POST', '/blobs', { body: randomBytes(100_000) });
     await admin(node, 'PUT', '/access', { json: { peers: [node.id] } });

@@ -433,5 +433,4 @@ test('selectors, labels and durations say what was understood', async (t) => {
   assert.match(await said('cluster', 'invite', '--expires', '30'), /--expires 30 means 30 seconds/);
   assert.match(await said('kv', 'set', 'k', 'v', '--ttl', '5'), /--ttl 5 means 5 seconds/);
   assert.doesNotMatch(await said('kv', 'set', 'k', 'v', '--ttl', '5s'), /means/);
-  assert.match(await said('token', 'new', 'all', '--scope', 'admin', '--rule', ''), /--rule is empty/);
 });

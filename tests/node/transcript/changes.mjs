@@ -2,6 +2,7 @@
 
 const CHECK_CONFIG = 'env -i $(command -v firnd) --check-config';
 const IMPORT = 'firn docs import texts >&2 && firn docs get texts size && firn docs rm texts size';
+const PASSWD = 'echo only for this test | firn passwd';
 
 /** @type {import('./transcript.mjs').Change[]} */
 export const CHANGES = [
@@ -25,5 +26,24 @@ export const CHANGES = [
       [`laptop: iconv -t UTF-16LE lines | ${IMPORT}`]: ['exit: 0 -> 1'],
       [`laptop: iconv -t UTF-32 lines | ${IMPORT}`]: ['exit: 0 -> 1'],
     },
+  },
+  {
+    reason: 'An empty --rule, as from an unset variable, must not create an unrestricted login. --role alone removes the rules instead.',
+    upgrade: 'Use --role to remove the rules of a user, and repeat --rule beside --role to keep them.',
+    steps: {
+      [`atlas: ${PASSWD} ben --rule ''`]: ['exit: 0 -> 2'],
+      [`atlas: ${PASSWD} cleo --role viewer --rule 'images:write=ci-*' && ${PASSWD} cleo --role viewer && firn user ls | grep ci- >&2`]:
+        ['exit: 0 -> 1'],
+    },
+  },
+  {
+    reason: 'Tokens and invitations end with the user who has created them.',
+    upgrade: 'Replace those that jobs still use, before you remove the user.',
+    steps: { 'atlas: firn user rm dora && firn token ls | grep ^laptop >&2': ['exit: 0 -> 1'] },
+  },
+  {
+    reason: 'A deletion that withdraws a value has succeeded, even if another author has deleted the key first.',
+    upgrade: 'Read the key first, or send If-Match, to learn whether it exists.',
+    steps: { 'atlas: firn docs rm secrets password': ['exit: 4 -> 0'] },
   },
 ];

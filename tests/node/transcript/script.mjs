@@ -604,6 +604,21 @@ async function tokens({ atlas, laptop }) {
   await laptop.request('GET /images/base/1', { headers, expect: 401 });
 }
 
+/** @param {Hosts} hosts */
+async function endedAccess({ atlas, ivy }) {
+  const passwd = 'echo only for this test | firn passwd';
+  await atlas.run(`${passwd} ben --rule ''`);
+  await atlas.run(`${passwd} cleo --role viewer --rule 'images:write=ci-*' && ${passwd} cleo --role viewer && firn user ls | grep ci- >&2`);
+  await atlas.prepare(`${passwd} dora --role admin && echo only for this test | firn login --user dora`);
+  await atlas.run('FIRN_DATA_DIR=/nonexistent firn token new -q laptop && firn logout >&2', { save: 'TOKEN_OF_DORA' });
+  await atlas.run('firn user rm dora && firn token ls | grep ^laptop >&2');
+
+  await atlas.prepare('firn docs new secrets && firn docs set secrets password hunter2');
+  await atlas.run('firn docs share -q --write secrets', { save: 'SECRETS_TICKET' });
+  await ivy.prepare('firn docs join $SECRETS_TICKET secrets && firn docs rm secrets password && firn docs sync secrets atlas');
+  await atlas.run('firn docs rm secrets password');
+}
+
 /** @param {import('./transcript.mjs').Transcript} transcript @param {object} publisher the key of both versions */
 export async function runScript(transcript, publisher) {
   const hosts = Object.fromEntries([...Object.keys(LABELS), 'laptop', 'job'].map((name) => [name, new Host(transcript, name)]));
@@ -613,6 +628,6 @@ export async function runScript(transcript, publisher) {
   await all(Object.entries(LABELS), ([name, labels]) => hosts[name].start([`--node.labels=${labels}`, trust]));
   for (const part of [cluster, peers, summaries, files, tags, names, stoppedService, folders, documents, cleanUp, authors, keys,
     images, rollouts, configurations, services, monitoring, uploads, overlays, settings, encodings, errors, departure, afterwards, tokens,
-    restart, leaving])
+    restart, leaving, endedAccess])
     await part(hosts);
 }
