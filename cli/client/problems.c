@@ -383,6 +383,13 @@ static const char *role_with_scope(const char *scope)
     return strstr(scope, ":write") != NULL ? "operator" : "admin";
 }
 
+/* Has the node already named a command? */
+static bool has_advice(const char *text)
+{
+    return strstr(text, "`firn ") != NULL ||
+           strstr(text, "`sudo firn ") != NULL;
+}
+
 static void write_advice(const struct http_reply *r, const struct advice *a,
                          const json_t *doc, struct errmsg *em)
 {
@@ -393,7 +400,7 @@ static void write_advice(const struct http_reply *r, const struct advice *a,
     else if (lacks_scope && !api_flag(doc, "has_rules"))
         err_append(em, "\nThe role %s has this scope. %s",
                    role_with_scope(api_str(doc, "scope")), a->text);
-    else if (strstr(em->text, "`firn ") == NULL) /* else the node has advised */
+    else if (!has_advice(em->text))
         err_append(em, "\n%s", a->text);
     if (r->used_stored_login &&
         (lacks_scope || strcmp(a->code, "token_required") == 0 ||

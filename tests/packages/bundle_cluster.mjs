@@ -32,7 +32,7 @@ const run = promisify(execFile);
 
 /** The arguments of spawn() or execFile() for a program of the bundle. */
 const command = (program, args, env) => ['/usr/sbin/chroot',
-  ['--userspec=65534:65534', ROOT, `${PREFIX}/bin/${program}`, ...args],
+  ['--userspec=12345:12345', ROOT, `${PREFIX}/bin/${program}`, ...args],
   { env: { ...ENVIRONMENT, ...env } }];
 
 function start(t, program, args) {

@@ -94,9 +94,10 @@ static bool needs_no_login(const struct call *c)
  * it may have found the file of a node that had this address earlier. */
 static bool relies_on_token(const struct call *c)
 {
+    const char *given = call_header(c, "Authorization");
     const char *use = call_header(c, "X-Firn-Login");
 
-    return call_header(c, "Authorization") != NULL &&
+    return given != NULL && *given != '\0' &&
            (use == NULL || strcmp(use, "optional") != 0);
 }
 

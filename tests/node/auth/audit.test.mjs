@@ -18,7 +18,7 @@ test('each change is recorded with its caller, action and status', async (t) => 
   const { hash } = await node.api('POST', '/blobs?tag=my%20tag', { body: 'firn' });
   await node.api('GET', '/blobs');
   await node.call('DELETE', '/api/v1/tags/none',
-    { headers: { 'x-forwarded-for': '198.51.100.1, 203.0.113.9' } });
+    { headers: { 'x-forwarded-for': '198.51.100.1, 203.0.113.9', authorization: `Bearer ${await node.untilOwnerToken()}` } });
   await node.api('POST', '/tokens', { json: { name: 'laptop', scopes: ['viewer'] } });
   const [token, none, blob, ...more] = await audit(node);
   assert.deepEqual(more, []);
@@ -52,10 +52,11 @@ test('a line names the token or file that its path does not name', async (t) => 
 test('a call is recorded even if its client disconnects before the response', async (t) => {
   const node = await Firnd.start(t);
   const port = node.http.split(':')[1];
+  const token = await node.untilOwnerToken(); // a closed socket has no account
   const keys = Array.from({ length: 20 }, (_, i) => `key ${i}`);
   await Promise.all(keys.map((key) => new Promise((resolve) => {
     const text = `PUT /api/v1/docs/cluster-config/entries/${encodeURIComponent(key)} HTTP/1.1\r\n`
-      + 'Host: localhost\r\nContent-Length: 1\r\n\r\nx';
+      + `Host: localhost\r\nAuthorization: Bearer ${token}\r\nContent-Length: 1\r\n\r\nx`;
     const client = connect(port, '127.0.0.1', () => client.write(text, () => client.destroy()));
     client.once('close', resolve);
   })));

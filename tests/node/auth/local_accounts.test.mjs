@@ -179,7 +179,7 @@ test('another account is told to use sudo, and works with a token', { skip: noAc
   const node = await Firnd.start(t);
   const client = programAs(t, OTHER, program);
   const { hash } = await node.addImage('base:1');
-  await node.fails(['ls'], code.failed, /Only root and the node's account.*`sudo firn dashboard`/s, { client });
+  await node.fails(['ls'], code.failed, /^firn: Only root and the node's account.*`sudo firn dashboard`.*\n$/, { client });
   assert.match((await node.cli(['doctor'], { client })).out, /sudo firn doctor/);
   const env = { FIRN_TOKEN: await node.newToken('anna', 'viewer') };
   const { out, err } = await node.succeed(['images', 'url', 'base:1'], { client, env });
