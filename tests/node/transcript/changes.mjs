@@ -39,7 +39,7 @@ export const CHANGES = [
   {
     reason: 'Tokens and invitations end with the user who has created them.',
     upgrade: 'Replace those that jobs still use, before you remove the user.',
-    steps: { 'atlas: firn user rm dora && firn token ls | grep ^laptop >&2': ['exit: 0 -> 1'] },
+    steps: { 'atlas: firn user rm dora && firn token ls | grep ^nightly >&2': ['exit: 0 -> 1'] },
   },
   {
     reason: 'A deletion that withdraws a value has succeeded, even if another author has deleted the key first.',

@@ -610,8 +610,8 @@ async function endedAccess({ atlas, ivy }) {
   await atlas.run(`${passwd} ben --rule ''`);
   await atlas.run(`${passwd} cleo --role viewer --rule 'images:write=ci-*' && ${passwd} cleo --role viewer && firn user ls | grep ci- >&2`);
   await atlas.prepare(`${passwd} dora --role admin && echo only for this test | firn login --user dora`);
-  await atlas.run('FIRN_DATA_DIR=/nonexistent firn token new -q laptop && firn logout >&2', { save: 'TOKEN_OF_DORA' });
-  await atlas.run('firn user rm dora && firn token ls | grep ^laptop >&2');
+  await atlas.run('FIRN_DATA_DIR=/nonexistent firn token new -q nightly && firn logout >&2', { save: 'TOKEN_OF_DORA' });
+  await atlas.run('firn user rm dora && firn token ls | grep ^nightly >&2');
 
   await atlas.prepare('firn docs new secrets && firn docs set secrets password hunter2');
   await atlas.run('firn docs share -q --write secrets', { save: 'SECRETS_TICKET' });
