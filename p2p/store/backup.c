@@ -55,6 +55,8 @@
 #define SAVE_WAIT_MS 30000
 #define SAVE_POLL_US 50000
 #define NAME_SIZE 128
+#define FOLDER_LEVELS 2 /* below the top of a backup, as in blobs/00 */
+#define UID_NOBODY 65534
 
 static bool is_dots(const char *name)
 {
@@ -65,7 +67,7 @@ struct backup_work {
     struct backup *b;
     struct cloner cloner;
     struct errmsg *em;
-    struct stat owner;        /* of `from` */
+    struct stat owner;        /* for all files; see choose_owner() */
     int from, to;             /* directories */
     int from_blobs, to_blobs; /* blobs/ in them */
     sqlite3 *db;              /* the copy */
@@ -176,14 +178,27 @@ static enum err check_node(struct backup_work *w)
     return ERR_INVALID;
 }
 
+/* A backup belongs to the owner of the data directory, unless that is `nobody`, an account that
+ * unrelated services share. systemd can give it a directory that only /var/lib/private protects. */
+static enum err choose_owner(struct backup_work *w)
+{
+    if (fstat(w->from, &w->owner) != 0)
+        return failed(w, "read", w->b->from);
+    if (w->owner.st_uid == UID_NOBODY) {
+        w->owner.st_uid = geteuid();
+        w->owner.st_gid = getegid();
+    }
+    return ERR_OK;
+}
+
 static enum err open_from(struct backup_work *w)
 {
     enum err e = open_dir(w, AT_FDCWD, w->b->from, &w->from);
 
+    if (e == ERR_OK)
+        e = choose_owner(w);
     if (e != ERR_OK)
         return e;
-    if (fstat(w->from, &w->owner) != 0)
-        return failed(w, "read", w->b->from);
     e = store_check_restore(w->from, w->em);
     if (e != ERR_OK) {
         err_wrap(w->em, "%s", w->b->from);
@@ -199,6 +214,73 @@ static enum err open_from(struct backup_work *w)
         return e;
     }
     return open_dir(w, w->from, "blobs", &w->from_blobs);
+}
+
+/* Is `st` the node's own file at `path`, as after a hard link? */
+static bool is_file_of_node(const struct backup_work *w, const char *path,
+                            const struct stat *st)
+{
+    struct stat theirs;
+
+    return fstatat(w->from, path, &theirs, AT_SYMLINK_NOFOLLOW) == 0 &&
+           st->st_dev == theirs.st_dev && st->st_ino == theirs.st_ino;
+}
+
+/* Take the entry `name` of `at`, and all that it contains, from `nobody`. `path` is relative to the
+ * backup. A directory precedes its content, so that `nobody` cannot change it meanwhile. The node's
+ * own files keep their owner, because the node would lose access to them.
+ *   ERR_UNSUPPORTED  the file system keeps the owner, as NFS does with root_squash */
+static enum err reclaim_entry(struct backup_work *w, int at, const char *name,
+                              const char *path, int levels)
+{
+    const struct dirent *ent;
+    enum err e = ERR_OK, listed = ERR_OK;
+    struct stat st;
+    DIR *d;
+    int fd;
+
+    if (fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return failed(w, "read", path);
+    if (st.st_uid == UID_NOBODY && !is_file_of_node(w, path, &st)) {
+        if (!clone_owner(at, name, &w->owner) ||
+            fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+            return failed(w, "change the owner of", path);
+        if (st.st_uid == UID_NOBODY)
+            return ERR_UNSUPPORTED;
+    }
+    if (!S_ISDIR(st.st_mode) || levels < 0)
+        return ERR_OK;
+    if (is_stopped(w))
+        return ERR_CANCELLED;
+    fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    d = fd >= 0 ? fdopendir(fd) : NULL;
+    if (d == NULL) {
+        e = failed(w, "list", path);
+        if (fd >= 0)
+            close(fd);
+        return e;
+    }
+    while (e == ERR_OK && (ent = io_read_folder(d, &listed)) != NULL) {
+        char child[(FOLDER_LEVELS + 2) * (NAME_MAX + 1)];
+
+        snprintf(child, sizeof child, "%s/%s", path, ent->d_name);
+        if (!is_dots(ent->d_name) && strcmp(ent->d_name, "lost+found") != 0)
+            e = reclaim_entry(w, fd, ent->d_name, child, levels - 1);
+    }
+    if (listed != ERR_OK)
+        e = failed(w, "list", path);
+    closedir(d);
+    return e;
+}
+
+/* Backups of 0.9.0 and earlier can belong to `nobody`, and unchanged files are not copied again. */
+static enum err reclaim_backup(struct backup_work *w)
+{
+    enum err e = geteuid() == 0
+                     ? reclaim_entry(w, w->to, ".", ".", FOLDER_LEVELS)
+                     : ERR_OK;
+
+    return e == ERR_UNSUPPORTED ? ERR_OK : e;
 }
 
 static enum err open_to(struct backup_work *w)
@@ -219,6 +301,8 @@ static enum err open_to(struct backup_work *w)
         e = check_contents(w);
     if (e == ERR_OK)
         e = check_node(w);
+    if (e == ERR_OK)
+        e = reclaim_backup(w);
     if (e == ERR_OK)
         e = make_dir(w, w->to, "blobs");
     if (e == ERR_OK)
@@ -1130,13 +1214,14 @@ static void clean_packs(struct backup_work *w)
 
 enum err backup_make(struct backup *b, struct errmsg *em)
 {
-    struct backup_work w = {.b = b,
-                            .cloner = {.is_stopped = is_stopped, .arg = &w},
-                            .em = em,
-                            .from = -1,
-                            .to = -1,
-                            .from_blobs = -1,
-                            .to_blobs = -1};
+    struct backup_work w = {
+        .b = b,
+        .cloner = {.is_stopped = is_stopped, .arg = &w, .owner = &w.owner},
+        .em = em,
+        .from = -1,
+        .to = -1,
+        .from_blobs = -1,
+        .to_blobs = -1};
     const int *const fds[] = {&w.from, &w.to, &w.from_blobs, &w.to_blobs};
     enum err e = open_from(&w);
 

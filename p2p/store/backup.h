@@ -8,6 +8,8 @@
  *             files that an earlier backup has are not copied again
  *     firn.db replaced last: an interrupted backup leaves the earlier one whole
  *
+ * Root gives the copy to the owner of the data directory, but never to `nobody`.
+ *
  * Thread: any; blocks. */
 #pragma once
 

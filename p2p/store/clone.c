@@ -94,8 +94,7 @@ static enum err fill_copy(struct cloner *c, int in, int out,
         e = may_copy ? copy_bytes(c, in, out, st->st_size) : ERR_UNSUPPORTED;
     if (e != ERR_OK)
         return e;
-    if (!clone_owner(out, "", c->owner != NULL ? c->owner : st) ||
-        fchmod(out, c->owner != NULL ? 0600 : st->st_mode & 0777) != 0 ||
+    if (!clone_owner(out, "", c->owner) || fchmod(out, 0600) != 0 ||
         futimens(out, times) != 0)
         return err_from_errno(errno);
     return ERR_OK;

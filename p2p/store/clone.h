@@ -19,7 +19,7 @@
 struct cloner {
     bool (*is_stopped)(void *arg); /* called every few MiB */
     void *arg;
-    /* If not NULL, each copy gets this owner and the mode 0600, instead of its source's. Borrowed. */
+    /* As root, each copy gets this owner. Borrowed. */
     const struct stat *owner;
 
     /* A copy with a ctime in this range is from a backup that did not finish. Nanoseconds. */
@@ -35,8 +35,8 @@ enum clone_kind {
     CLONE_CHANGING
 };
 
-/* Copy `name` from the directory `from` to `to`, with its mode, times and, as root,
- * owner. An existing copy with the same size and time is kept. The name appears, or is
+/* Copy `name` from the directory `from` to `to`, with its times and the mode 0600.
+ * An existing copy with the same size and time is kept. The name appears, or is
  * replaced, when the copy is whole. Nothing is flushed.
  *   ERR_NOT_FOUND  there is no such file
  *   ERR_CANCELLED  is_stopped() */

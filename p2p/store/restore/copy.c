@@ -28,7 +28,8 @@
 struct tree_copy {
     struct restore_work *w;
     struct cloner cloner;
-    bool is_dry; /* only add up `done` */
+    struct stat owner; /* for the current file */
+    bool is_dry;       /* only add up `done` */
     bool shows_progress;
     uint64_t done;        /* bytes of the finished files */
     uint64_t copied_mark; /* cloner.copied_bytes when the current file began */
@@ -100,8 +101,10 @@ static enum err copy_file(struct tree_copy *c, int from, int to,
 {
     enum err e = ERR_OK;
 
-    if (!c->is_dry)
+    if (!c->is_dry) {
+        restore_target_owner(&c->w->target, to, &c->owner);
         e = clone_file(&c->cloner, from, to, name, CLONE_CHANGING);
+    }
     /* restore_check_blobs() reports the blobs of a missing file. */
     if (e == ERR_IO && fnmatch("blobs/*", path, 0) == 0 &&
         is_unreadable(c, from, name))
@@ -153,7 +156,10 @@ static enum err copy_entries(struct tree_copy *c, int from, int to,
 static enum err open_copy_folder(struct restore_work *w, int to,
                                  const char *name, int *fd)
 {
-    if (mkdirat(to, name, 0700) == 0 ? !clone_owner(to, name, &w->target.owner)
+    struct stat owner;
+
+    restore_target_owner(&w->target, to, &owner);
+    if (mkdirat(to, name, 0700) == 0 ? !clone_owner(to, name, &owner)
                                      : errno != EEXIST)
         return restore_failed(w->em, "create", name);
     return restore_open_folder(to, name, fd, w->em);
@@ -185,7 +191,7 @@ static void init_copy(struct tree_copy *c, struct restore_work *w)
     *c = (struct tree_copy){.w = w,
                             .cloner = {.is_stopped = report_and_poll,
                                        .arg = c,
-                                       .owner = &w->target.owner}};
+                                       .owner = &c->owner}};
 }
 
 enum err restore_copy_state(struct restore_work *w)

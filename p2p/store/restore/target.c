@@ -313,10 +313,20 @@ static enum err rename_holder(const struct restore_target *t, const char *from,
 
 /* ---- holders: the directories for the copy and for the former data ---------*/
 
+void restore_target_owner(const struct restore_target *t, int dir,
+                          struct stat *out)
+{
+    if (fstat(dir, out) != 0 || out->st_uid == 0)
+        *out = t->owner;
+}
+
 static enum err make_folder(const struct restore_target *t, int at,
                             const char *name, struct errmsg *em)
 {
-    if (mkdirat(at, name, 0700) != 0 || !clone_owner(at, name, &t->owner))
+    struct stat owner;
+
+    restore_target_owner(t, at, &owner);
+    if (mkdirat(at, name, 0700) != 0 || !clone_owner(at, name, &owner))
         return restore_failed(em, "create", name);
     return flush(at, em);
 }

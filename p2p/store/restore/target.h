@@ -31,7 +31,7 @@ extern const char *const restore_volumes[RESTORE_VOLUMES];
 struct restore_target {
     char path[PATH_MAX]; /* absolute, without links */
     int root, lock;
-    struct stat owner; /* of `root`; every restored file gets it */
+    struct stat owner;               /* of `root` */
     bool is_volume[RESTORE_VOLUMES]; /* by restore_volumes */
     bool is_created, is_lock_created, is_locked;
     char lock_text[32]; /* what the lock contained before */
@@ -46,6 +46,12 @@ ERR_RESULT enum err restore_target_open(struct restore_target *t,
 
 /* Is the open directory `dir` the data directory or one of its volumes, or inside one? */
 bool restore_target_contains(const struct restore_target *t, int dir);
+
+/* Find the owner for a new entry of the open directory `dir`. It is the owner of `dir`, because a
+ * volume can have another one than the data directory. If that is root, as on a new file system, it
+ * is the owner of the data directory. */
+void restore_target_owner(const struct restore_target *t, int dir,
+                          struct stat *out);
 
 /* Undo an interrupted restore, and create an empty RESTORE_COPY. The caller closes `*copy`. */
 ERR_RESULT enum err restore_target_prepare(struct restore_target *t, int *copy,

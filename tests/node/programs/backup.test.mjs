@@ -739,3 +739,35 @@ test('root makes a private backup where it cannot change owners, as on NFS with 
     await succeed(['backup', '--data-dir', node.dir, `${dir}2`]);
     for (const name of ['.', 'key', 'firn.db']) assert.equal(statSync(join(`${dir}2`, name)).uid, 12345, name);
   });
+
+test('root never gives a backup to nobody, and takes an earlier one from that account',
+  { skip: process.getuid() !== 0 && 'needs root' }, async (t) => {
+    const node = await startNode(t);
+    const top = tempDir(t);
+    const [dir, other] = [join(top, 'backup'), join(top, 'other')];
+    const bytes = content('owned', 5_000_000);
+    const { hash } = await node.addBytes(bytes);
+    await node.stop();
+    const give = (owner, ...paths) => execFileSync('chown', ['-hR', `${owner}:${owner}`, ...paths]);
+    const owners = (path, ...filter) => [...new Set(
+      execFileSync('find', [path, ...filter, '-printf', '%U:%G\\n'], { encoding: 'utf8' }).match(/.+/g))];
+    const backUp = () => succeed(['backup', '--data-dir', node.dir, dir]);
+    const unlinked = ['(', '-type', 'd', '-o', '-links', '1', ')'];
+
+    // As systemd 257 leaves the directory. Hard links must keep their owner, or the node loses its blobs.
+    give(65534, node.dir);
+    await backUp();
+    assert.deepEqual(owners(dir, ...unlinked), ['0:0']);
+    give(65534, dir);
+    await backUp();
+    assert.deepEqual([owners(dir, ...unlinked), owners(node.dir)], [['0:0'], ['65534:65534']]);
+
+    // The service has received its directory, and nobody has left a link in the backup.
+    mkdirSync(other);
+    symlinkSync(other, join(dir, 'keys/link'));
+    give(65534, dir, other);
+    give(12345, node.dir);
+    await backUp();
+    assert.deepEqual([owners(dir), owners(other)], [['12345:12345'], ['65534:65534']]);
+    assert.deepEqual(await (await restored(t, dir)).getBytes(hash), bytes);
+  });

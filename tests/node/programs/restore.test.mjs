@@ -322,6 +322,21 @@ test('root gives every file the owner of the data directory, and follows no plan
   assert.equal(others.toString(), '');
 });
 
+test('root gives the files of a volume its owner, unless that is root', AS_ROOT, async (t) => {
+  const { top, dir, args } = copyHost(t);
+  execFileSync('chown', ['-R', '12345:12345', dir]);
+  for (const [name, owner] of [['blobs', '12346:12346'], ['keys', '0:0']]) {
+    renameSync(join(dir, name), join(top, name));
+    symlinkSync(join(top, name), join(dir, name));
+    execFileSync('chown', ['-R', owner, join(top, name)]);
+  }
+  await succeed(args);
+  const owners = (name) => [...new Set(execFileSync('find', [join(top, name), '-mindepth', '1',
+    '-name', '.*', '-prune', '-o', '-printf', '%U:%G\\n'], { encoding: 'utf8' }).match(/.+/g))];
+  assert.deepEqual([owners('blobs'), owners('keys'), statSync(join(dir, 'key')).uid],
+    [['12346:12346'], ['12345:12345'], 12345]);
+});
+
 for (const [version, name] of [['0.5.0', 'e'], ['0.6.0', 'b']]) {
   test(`a backup of ${version} is restored`, { skip: lacking('b3sum') }, async (t) => {
     const backup = join(unpackReleased(tempDir(t), version, 'cluster'), 'backup', name);
