@@ -35,6 +35,7 @@ if(TARGET firnd AND TARGET firn AND NOT FIRN_SANITIZE
 endif()
 
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/firnd.service
+  ${PROJECT_SOURCE_DIR}/packaging/firn-data.service
   ${PROJECT_SOURCE_DIR}/packaging/firn-mount.service
   ${PROJECT_SOURCE_DIR}/packaging/firn-follow@.service
   DESTINATION lib/systemd/system)

@@ -66,6 +66,9 @@ if [ -d /run/systemd/system ]; then
         systemctl try-restart firnd.service || :
     fi
     systemctl try-restart firn-mount.service || :
+    if systemctl --quiet is-active firnd.service; then
+        echo "The node is running. Check it with 'sudo firn status', and open its dashboard with 'sudo firn dashboard'."
+    fi
 fi
 
 %preun

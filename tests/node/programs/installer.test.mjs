@@ -102,7 +102,7 @@ test('root installs, upgrades and uninstalls, and data and settings remain', asR
   const before = root.list('usr/local');
 
   assert.match(root.run('/1/install --join invitation'),
-    /buffers raised.*Installed Firn 1 in \/usr\/local.*node is running/s);
+    /buffers raised.*Installed Firn 1 in \/usr\/local.*node is running.*'sudo firn dashboard'/s);
   assert.deepEqual(root.calls(), [
     'systemd-sysusers /usr/local/lib/sysusers.d/firn.conf',
     'systemd-tmpfiles --create /usr/local/lib/tmpfiles.d/firn.conf',
@@ -297,7 +297,7 @@ test('neither the bundle nor a package restarts a system node whose settings the
   }
   write(root.dir, { 'etc/firn/firn.yaml': '' });
   for (const command of upgrades) {
-    root.run(command);
+    assert.match(root.run(command), /node is running.*'sudo firn dashboard'/);
     assert.equal(isRestarted(), true);
   }
 });

@@ -1,7 +1,7 @@
 // packaging/firnd.service without systemd: the test itself does what the unit says.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -65,6 +65,47 @@ test('systemd finds nothing wrong with it, and it is exposed to little',
     assert.deepEqual([verified.status, verified.stderr], [0, '']);
     execFileSync('systemd-analyze',
       ['security', '--offline=true', '--threshold=20', '--no-pager', copy]);
+  });
+
+const dataFile = fileURLToPath(new URL('../../../packaging/firn-data.service', import.meta.url));
+
+test('the unit that sets the owner of the data is valid, and precedes every start',
+  { skip: lacking('systemd-analyze') }, () => {
+    const verified = spawnSync('systemd-analyze', ['verify', dataFile], { encoding: 'utf8' });
+    assert.deepEqual([verified.status, verified.stderr], [0, '']);
+    assert.match(unit, /^Wants=.*\bfirn-data\.service/m);
+    assert.match(readFileSync(dataFile, 'utf8'), /^Before=firnd\.service$/m);
+  });
+
+test('the data goes to the account of the service: on a new host, from nobody and from root',
+  { skip: process.getuid() !== 0 && 'needs root' }, (t) => {
+    const lib = tempDir(t);
+    const [link, dir] = [join(lib, 'firn'), join(lib, 'private/firn')];
+    const text = readFileSync(dataFile, 'utf8').replaceAll('\\\n', ' ');
+    // Every system has the account "daemon".
+    const script = /^ExecStart=sh -ec '(.*)'$/m.exec(text)[1].replace(/([$%])\1/g, '$1')
+      .replaceAll('/var/lib', lib).replaceAll('_firn', 'daemon');
+    const start = () => execFileSync('sh', ['-ec', `umask ${/^UMask=(.*)/m.exec(text)[1]}; ${script}`]);
+    const owners = (path) => [...new Set(
+      execFileSync('find', [path, '-printf', '%u:%g\\n'], { encoding: 'utf8' }).match(/.+/g))];
+
+    start();
+    const parent = statSync(join(lib, 'private'));
+    assert.deepEqual([owners(dir), parent.uid, parent.mode & 0o777], [['daemon:daemon'], 0, 0o700]);
+
+    symlinkSync('private/firn', link);
+    mkdirSync(join(lib, 'other'));
+    symlinkSync(join(lib, 'other'), join(dir, 'blobs'));
+    writeFileSync(join(dir, 'key'), '');
+    execFileSync('chown', ['-hR', '65534:65534', dir]);
+    start();
+    assert.deepEqual([owners(dir), owners(join(lib, 'other'))], [['daemon:daemon'], ['root:root']]);
+
+    // A node that root has run by hand leaves a directory in place of the link.
+    for (const path of [link, dir]) rmSync(path, { recursive: true });
+    mkdirSync(join(link, 'keys'), { recursive: true });
+    start();
+    assert.deepEqual(owners(link), ['daemon:daemon']);
   });
 
 test('the unit of a follower is valid', { skip: lacking('systemd-analyze') }, (t) => {
