@@ -38,13 +38,10 @@ static bool calls_service(const struct call *c)
 
 static bool has_login(struct call *c)
 {
-    bool has_token = call_header(c, "Authorization") != NULL;
-
     if (call_find_forwarder(c))
         return call_check_route(c);
-    reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: %s", c->args[0],
-                  has_token ? "the token is invalid or has expired"
-                            : "the request has no login");
+    reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: the request has no login",
+                  c->args[0]);
     return false;
 }
 

@@ -8,7 +8,8 @@ import { before, describe, test } from 'node:test';
 
 import { noAccounts, programAs, startAccount } from '../lib/account.mjs';
 import { code, program } from '../lib/cli.mjs';
-import { admit, keysOf, startNode } from '../lib/cluster.mjs';
+import { admit, keysOf, startCluster, startNode } from '../lib/cluster.mjs';
+import { configHelpers, report } from '../lib/configs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { startWithNbd } from '../lib/nbd.mjs';
@@ -143,6 +144,19 @@ describe('another account learns and changes nothing through any route', { skip:
     await node.succeed(['cluster', 'leave', '--yes']);
     await assertClosed(node);
   });
+});
+
+test('the metrics report a stuck rollout to another account, but not its name', { skip: noAccounts }, async (t) => {
+  const [node] = await startCluster(t, 1);
+  const { put, tarOf } = configHelpers(scope);
+  const follower = { path: '/etc/private', stages: true, revision: 1 };
+  await put(node, 'private', { a: 'good' });
+  await report(node, 'private', follower);
+  await node.api('PUT', '/configs/private?stages=1', tarOf({ a: 'bad' }));
+  await report(node, 'private', { ...follower, failed_revision: 2, error: 'the check has failed' });
+  await until('the rollout is stuck', async () => await node.metric('firn_rollout_stuck{rollout="private"}') === 1);
+  const { text } = await other.request(node.http, 'GET', '/metrics');
+  assert.deepEqual(text.match(/^firn_rollout_stuck.*/gm), ['firn_rollout_stuck{rollout="(hidden)"} 1']);
 });
 
 // ---- the account of a connection ---------------------------------------------

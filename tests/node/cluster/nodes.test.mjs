@@ -148,9 +148,9 @@ test('both nodes authorize a forwarded call', async (t) => {
 
   const { hint } = await refused('', 403, 'login_ends_here', 'GET', '/api/v1/node');
   assert.match(hint, /firn token new/);
-  await refused('wrong', 403, 'login_ends_here', 'GET', '/api/v1/node');
+  await refused('wrong', 401, 'token_required', 'GET', '/api/v1/node');
   // A token of the target node is not valid on the forwarding node.
-  await refused(await birch.newToken('admin', 'admin'), 403, 'login_ends_here', 'GET', '/api/v1/node');
+  await refused(await birch.newToken('admin', 'admin'), 401, 'token_required', 'GET', '/api/v1/node');
 
   const small = Buffer.from('x');
   await refused(tokens.viewer, 403, 'scope_missing', 'POST', '/api/v1/blobs', { body: small });

@@ -387,7 +387,7 @@ describe('signed versions', { concurrency: 3 }, () => {
     const node = await startImporter(t, origin.address, { args: trusting(ci.entry('debian')) });
     const [bytes, other] = [randomBytes(50_000), randomBytes(50_000)];
     const url = origin.serve('/disk.img', file(bytes, { etag: null }));
-    const env = { FIRN_SIGNING_KEY: ci.file, FIRN_TOKEN: await node.newToken('ci', 'images:read', 'images:write') };
+    const env = { FIRN_SIGNING_KEY: ci.file, FIRN_TOKEN: await node.newToken('ci', 'images:read', 'images:write', 'import') };
 
     await node.fails(['images', 'add', 'debian:1', url], code.failed, /not signed/);
     await node.fails(['images', 'add', 'debian:1', url, '--detach'], code.usage, /--detach/, { env });

@@ -28,6 +28,11 @@ export const CHANGES = [
     },
   },
   {
+    reason: 'A presented token is checked, even if the node has no password. Other accounts of its machine need a login.',
+    upgrade: 'Remove invalid tokens from scripts. Use sudo or a token under accounts other than root and that of the node.',
+    steps: { 'atlas: FIRN_TOKEN=firn_$(printf %043d 0) firn ls -q': ['exit: 0 -> 1'] },
+  },
+  {
     reason: 'An empty --rule, as from an unset variable, must not create an unrestricted login. --role alone removes the rules instead.',
     upgrade: 'Use --role to remove the rules of a user, and repeat --rule beside --role to keep them.',
     steps: {

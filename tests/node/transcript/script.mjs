@@ -37,6 +37,7 @@ async function watch(watcher, command, writer, change, word, options) {
 
 /** @param {Hosts} hosts */
 async function cluster({ atlas, birch, cedar, hazel, ivy, laptop, job }) {
+  await atlas.run('FIRN_TOKEN=firn_$(printf %043d 0) firn ls -q'); // the node has no password yet
   await atlas.run('firn cluster new -q office', { save: 'INVITATION' });
   await birch.run('firn cluster join $INVITATION');
   await atlas.run('firn cluster invite -q', { save: 'MEMBER_INVITATION' });
