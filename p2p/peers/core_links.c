@@ -607,7 +607,9 @@ static void change_cluster(struct core *c, const struct core_cluster *to)
     }
 }
 
-static void forget_foreign_records(struct core *c)
+/* A member list hides the members' records from other nodes. A node that leaves such a cluster
+ * therefore forgets them all, or it would offer them to anyone. */
+static void forget_foreign_records(struct core *c, bool has_left)
 {
     const struct records_entry *r;
     size_t it = 0;
@@ -615,7 +617,8 @@ static void forget_foreign_records(struct core *c)
     while ((r = records_next(c->records, &it)) != NULL) {
         struct node_id origin = r->key.origin;
 
-        if (!core_is_foreign(c, &origin))
+        if (has_left ? node_id_equal(&origin, &c->self)
+                     : !core_is_foreign(c, &origin))
             continue;
         records_forget(c->records, &origin);
         c->is_reachable_stale = true;
@@ -634,9 +637,13 @@ static bool is_silent(const struct core_peer *cp)
  * offline keeps its backoff. */
 void core_on_cluster(struct core *c, const struct core_cluster *to)
 {
+    bool has_left = to != NULL && to->members == NULL && c->cfg.members != NULL;
+
     if (to != NULL)
         change_cluster(c, to);
-    forget_foreign_records(c);
+    if (has_left)
+        core_drop_asks(c);
+    forget_foreign_records(c, has_left);
     for (size_t i = c->table_len; i-- > 0;) {
         struct core_peer *cp = c->table[i];
 

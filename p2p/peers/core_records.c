@@ -525,6 +525,9 @@ enum err core_read_ask(struct core *c, struct core_conn *conn,
 
         if (r == NULL || !takes_kind(c, keys[i].kind))
             continue;
+        /* A record is signed, so the names of services cannot be left out. */
+        if (r->services.len > 0 && !core_may(c, conn, PEER_SEES_NAMES))
+            continue;
         age = c->now > r->made_ms ? c->now - r->made_ms : 0;
         core_send(c, conn, begin,
                   node_write_record(&c->out->bytes, age, r->bytes, r->len));
