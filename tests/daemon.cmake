@@ -46,7 +46,8 @@ set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_a
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.
-set(computing blobs/base blobs/collections blobs/sizes browser/dist browser/keyboard
+set(computing auth/non_member
+  blobs/base blobs/collections blobs/sizes browser/dist browser/keyboard
   cli/basics cli/collections docs/api docs/crash images/vm programs/library
   released_cluster released_early_cluster status/daemon)
 set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources blobs/swarm

@@ -61,6 +61,8 @@ export function raftMember(node) {
 class Connection {
   #run;
   isOpen = false;
+  /** Whether the node has dialled. */
+  wasAccepted = false;
   error;
   received = Buffer.alloc(0);
   isComplete = false;
@@ -80,6 +82,7 @@ class Connection {
 
   take({ event, hex, code, error, stream, reason }) {
     if (event === 'open') this.isOpen = true;
+    else if (event === 'accepted') this.wasAccepted = true;
     else if (event === 'failed') this.error = error;
     else if (event === 'data') this.received = bytes(this.received, fromHex(hex));
     else if (event === 'fin') this.isComplete = true;
