@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/shell.h"
-#include "cli/client/doubt.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/confirm.h"
 #include "cli/util/table.h"
@@ -306,10 +305,8 @@ enum err credentials_revoke_created(struct cli *c, const char *user,
         api_call(c, "POST", CREDENTIALS_PATH "/revoke", body, &reply, &why);
 
     if (e != ERR_OK) {
-        err_set(em, "The tokens and invitations of %s %s: %s", user,
-                doubt_is_empty(http_doubt(c->http)) ? "were not revoked"
-                                                    : "may still be valid",
-                why.text);
+        err_set(em, "Some tokens and invitations of %s may still be valid: %s",
+                user, why.text);
         return e == ERR_NOT_FOUND ? ERR_UNSUPPORTED : e;
     }
     json_array_foreach(json_object_get(reply, "items"), i, item)

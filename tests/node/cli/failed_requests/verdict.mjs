@@ -13,7 +13,6 @@ const TRAFFIC = /^Uploaded \d/; // a repeated request counts too
 /** Statements of an error, each with the changes that contradict it. */
 const DENIALS = [
   [/channel .*was not (moved|changed)/, /firn\/channels\//],
-  [/were not revoked/, /^- \/credentials (?!\{"kind":"login")/], // logins end with their user
   [/is still valid/, /^- \/credentials/],
   [/\bnothing (was|has been) \w+|\b(was|has) not (left|published|demoted|removed)|did not start|is still a member|\bunchanged\b/i, /./],
 ];
