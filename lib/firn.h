@@ -174,7 +174,9 @@ FIRN_API enum firn_status firn_ticket_hash(const char *ticket,
                                            struct firn_error *error);
 
 /* A text with which others get the blob from this node, as long as it runs at its present
- * addresses. On a node with a member list, this opens a share for seven days. */
+ * addresses. This creates a share, so that whoever has the ticket can download: for seven
+ * days on a node with a member list, otherwise until the blob is deleted. Without a member list,
+ * access.peers alone decides if it is set. */
 FIRN_API enum firn_status firn_ticket(struct firn_node *node, const char *hash,
                                       char **ticket, struct firn_error *error);
 
@@ -278,8 +280,8 @@ FIRN_API enum firn_status firn_doc_join(struct firn_node *node,
 FIRN_API enum firn_status firn_doc_sync(struct firn_node *node, const char *doc,
                                         struct firn_error *error);
 
-/* A ticket to join the document. With `may_write` whoever has it can also write. On a
- * node with a member list, this opens a share for seven days. */
+/* A ticket to join the document. With `may_write` whoever has it can also write. This
+ * creates a share, as firn_ticket() does. */
 FIRN_API enum firn_status firn_doc_share(struct firn_node *node,
                                          const char *doc, int may_write,
                                          char **ticket,

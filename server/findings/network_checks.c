@@ -516,7 +516,7 @@ static void check_cluster(struct findings *f, const struct node *n)
     if (strcmp(state, "secret") == 0 && node_access_rule(n) == ACCESS_ANYONE) {
         item =
             findings_add(f, FINDING_FILES_UNPROTECTED, NULL,
-                         "cluster.secret does not protect files: a non-member "
+                         "the access rule is anyone, so a non-member "
                          "that knows a hash can download the file");
         if (rule->len == 1 && strcmp(rule->at[0], "members") == 0)
             finding_set(item, "cli_remedy",

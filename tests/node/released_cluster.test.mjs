@@ -482,6 +482,16 @@ describe('the data of 0.9.0', { skip: lacking('b3sum') }, () => {
       const unshared = [q.stored.names['report.pdf'], '--peer', q.peer];
       assert.deepEqual([await isRefused(x, ...unshared), await isRefused(p, ...unshared)], [true, false]);
       assert.ok(await isRefused(x, archive.data.revoked_ticket));
+
+      // The migration has shared only what had synced under the default rule, and runs only once.
+      const sharedDocs = async (node) =>
+        (await node.api('GET', '/shares')).items.filter(({ kind }) => kind === 'document').map(({ name, expires }) => [name, expires]);
+      assert.deepEqual([await sharedDocs(p), await sharedDocs(q)], [[['notes', null]], []]);
+      assert.ok(await isRefused(x, p.stored.names['report.pdf'], '--peer', p.peer));
+      await p.succeed(['shares', '--revoke', 'notes']);
+      await p.stopAndRestart();
+      assert.deepEqual(await sharedDocs(p), []);
+
       await p.succeed(['images', 'rollback', 'os:stable']);
       await checkResponses(p, { '/images/os/stable': { version: '1' } });
     });

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { admit, untilLinked } from '../lib/cluster.mjs';
+import { ticketWith } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { storedEntries, untilValueStored } from '../lib/stored.mjs';
@@ -88,19 +89,16 @@ const COLUMNS = [
   ],
 ];
 
-/** "+": allowed. The rule `outsider` is a list that names only that node. Without a cluster, the
- * "member" is a neighbour on the local network. */
+/** "+": allowed. The rule `outsider` is a list that names only that node. */
 const MATRIX = {
   'no cluster': {
     //                  blob doc ticket system value
-    default: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ ++ +' },
-    members: { member: '++ +++ +++ ++ +', outsider: '-+ --- +++ ++ -' },
-    outsider: { member: '-+ --- +++ ++ -', outsider: '++ +++ +++ ++ +' },
-    anyone: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ ++ +' },
+    default: { neighbour: '-+ --- +++ -- -', outsider: '-+ --- +++ -- -' },
+    outsider: { neighbour: '-+ --- +++ -- -', outsider: '++ +++ +++ -- +' },
+    anyone: { neighbour: '++ +++ +++ -- +', outsider: '++ +++ +++ -- +' },
   },
   'cluster.secret': {
-    default: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ +- -' },
-    members: { member: '++ +++ +++ ++ +', outsider: '-+ --- +++ +- -' },
+    default: { member: '++ +++ +++ ++ +', outsider: '-+ --- +++ +- -' },
     outsider: { member: '-+ --- +++ ++ -', outsider: '++ +++ +++ +- +' },
     anyone: { member: '++ +++ +++ ++ +', outsider: '++ +++ +++ +- -' },
   },
@@ -122,6 +120,7 @@ async function startMode(t, mode) {
   const secret = mode === 'no cluster' ? '' : randomUUID();
   const [host, member] = await Promise.all([start(t, secret), start(t, secret)]);
   await member.connect(host.peer);
+  if (secret === '') return { host, peers: { neighbour: member, outsider } };
   await until('the member is linked', () => host.isLinkedTo(member.id));
   return { host, peers: { member, outsider } };
 }
@@ -146,18 +145,19 @@ for (const [mode, rules] of Object.entries(MATRIX)) {
       unknown: await newDoc(host),
       system: (await host.api('GET', '/docs/metadata')).id,
     };
+    // Every node without a cluster has the system document. A cluster issues no write ticket for it, but 0.9.0 did.
+    const secret = (await readFile(join(host.dir, 'keys', `doc-${world.system}`), 'utf8')).trim();
+    const system = mode !== 'no cluster' && await share(host, world.system, { mode: 'read' });
     for (const peer of Object.values(peers)) {
       // The peers must not obtain anything from each other.
       await peer.quiet('access', host.id);
-      for (const doc of [world.closed, world.open, world.system]) {
-        await joinDoc(peer, await share(host, doc));
-      }
+      for (const doc of [world.closed, world.open]) await joinDoc(peer, await share(host, doc));
+      if (system) await joinDoc(peer, ticketWith(system, { secret }));
     }
     await revoke(host, world.closed);
 
     for (const [rule, expected] of Object.entries(rules)) {
       if (rule !== 'default') await host.quiet('access', peers[rule]?.id ?? rule);
-      for (const doc of [world.open, world.system]) await share(host, doc);
       const rows = await Promise.all(Object.entries(peers).map(
         async ([name, peer]) => [name, await probeRow(world, peer)]));
       assert.deepEqual({ [rule]: Object.fromEntries(rows) }, { [rule]: expected });
@@ -192,6 +192,7 @@ test('with cluster.secret only members learn which blobs a node has', async (t) 
     (await node.api('GET', `/blobs/${hash}/providers`)).items.map((item) => item.peer);
   const announcements = async (node) => Number(String((await node.call('GET', '/metrics')).body)
     .match(/^firn_\w+\{(?=.*"announce")(?=.*"(?:in|rx|received)").*\} (\d+)$/m)[1]);
+  await host.quiet('access', 'anyone');
   await outsider.connect(host.peer);
   const first = await addBlob(host);
   await until('the outsider is linked', async () => (await providers(outsider, first)).length > 0);

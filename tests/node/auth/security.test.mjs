@@ -237,8 +237,7 @@ test('a changed cluster.secret excludes the nodes that have the old one', { skip
   for (const node of [b2, old]) await node.connect(a2.peer);
   await metadata(a2).put('second', '2');
   await untilValueStored(b2, 'metadata', 'second', '2');
-  // The former documents remain under other names, so this request succeeds.
-  await metadata(old).sync(a2.peer);
+  await assert.rejects(metadata(old).sync(a2.peer));
   assert.equal(await metadata(old).get('second'), undefined);
   assert.equal(await a2.isLinkedTo(old.id), false);
   await Promise.all([a2.stop(), b2.stop()]);
@@ -351,8 +350,8 @@ test('a non-member sees neither the members nor the file names of a cluster', as
   assert.ok(!(await view(outsider)).includes(b.id));
 });
 
-test('with cluster.secret a non-member reads blobs unless access.peers is members', async (t) => {
-  for (const [args, isReadable] of [[[], true], [['--access.peers=members'], false]]) {
+test('with cluster.secret a non-member reads blobs only if access.peers is anyone', async (t) => {
+  for (const [args, isReadable] of [[[], false], [['--access.peers=anyone'], true]]) {
     const [node, member, outsider] = await Promise.all(
       ['shared', 'shared', ''].map((secret) => start(t, { cluster: secret, args })));
     await member.connect(node.peer);
@@ -362,18 +361,6 @@ test('with cluster.secret a non-member reads blobs unless access.peers is member
     assert.equal(await outsider.canFetch(node, hash), isReadable, `${args}`);
   }
 });
-
-test('without a cluster a neighbour finds files, reads blobs and writes shared documents', { skip: lacking('sqlite3') },
-  async (t) => {
-    const [node, neighbour] = await Promise.all([start(t), start(t)]);
-    const { hash } = await node.api('POST', '/blobs?name=plans.txt', { body: 'for anyone' });
-    await neighbour.connect(node.peer);
-    await untilLinked(node, neighbour);
-    assert.equal((await find(neighbour, 'plans.txt')).length, 1);
-    assert.ok(await neighbour.canFetch(node, hash));
-    await metadata(neighbour).put('greeting', 'hello');
-    await arrives(metadata(node), 'greeting', 'hello');
-  });
 
 test('a removed node keeps its blobs and documents', { skip: lacking('sqlite3') }, async (t) => {
   const [a, b] = await startMembers(t, 2);

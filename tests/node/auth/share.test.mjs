@@ -1,11 +1,10 @@
-// Shares, and what a node opens when it leaves its cluster.
+// Shares, and that a node stays closed when it leaves its cluster.
 
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code } from '../lib/cli.mjs';
 import { admit, startNode, untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
@@ -27,13 +26,6 @@ async function canDownload(node, source, hash) {
   const isDone = await node.canFetch(source, hash);
   if (isDone) await node.remove(hash, { force: true });
   return isDone;
-}
-
-/** Without a cluster, the link makes `node` a neighbour, as on a local network. */
-async function canNeighbourDownload(node, source, hash) {
-  await node.connect(source.peer);
-  await until('the nodes are linked', () => source.isLinkedTo(node.id));
-  return canDownload(node, source, hash);
 }
 
 const sharesOf = async (node) => (await node.api('GET', '/access')).tickets;
@@ -106,9 +98,10 @@ test('send, ticket and docs share say who can download, and how to revoke it', a
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'report.txt'), 'figures');
   const hash = await addFile(node);
+  await node.succeed(['access', 'anyone']);
   assert.match((await node.succeed(['ticket', hash])).err, /Anyone .* without a time limit/);
 
-  await node.api('POST', '/cluster');
+  await node.succeed(['access', 'members']);
   await node.succeed(['docs', 'new', 'notes']);
   for (const [args, line] of [[['send', 'report.txt'], /^firn get blob\w+\n$/],
     [['ticket', hash], /^blob\w+\n$/], [['docs', 'share', 'notes'], /^doc\w+\n$/]]) {
@@ -135,89 +128,64 @@ test('deleting a document revokes its share, and no other', async (t) => {
   assert.deepEqual((await node.api('GET', '/shares')).items.map(({ name }) => name), ['kept']);
 });
 
-test('cluster leave warns that the node opens, or keeps it closed', async (t) => {
-  const [node, neighbour] = await Promise.all([startFounder(t), start(t)]);
-  const hash = await addFile(node);
+test('a node that leaves its cluster serves only what it has shared', async (t) => {
+  const [node, other] = await Promise.all([startFounder(t), start(t)]);
+  const [hash, shared] = [await addFile(node), await addFile(node)];
   const stateOf = async (of) => (await of.api('GET', '/cluster')).state;
-  const leaveOnTerminal = (args, input) =>
-    node.terminal(args, { input });
+  const ruleOf = async (of) => (await of.api('GET', '/access')).peers;
 
-  await t.test('asks on a terminal, unless --yes is given', async () => {
-    const refused = await leaveOnTerminal(['cluster', 'leave'], 'n\n');
-    assert.match(refused.screen, /any node on the local network[^]*--stay-closed[^]*\[y\/N\]/);
-    assert.deepEqual([refused.code, await stateOf(node)], [code.cancelled, 'member']);
-    for (const [args, input] of [[['cluster', 'leave'], 'y\n'], [['cluster', 'leave', '--yes']]]) {
-      assert.equal((await leaveOnTerminal(args, input)).code, 0);
-      assert.equal(await stateOf(node), 'none');
-      await node.api('POST', '/cluster');
-    }
-  });
-
-  await t.test('warns in a script, also with --quiet, and in the log', async () => {
-    const { out, err } = await node.succeed(['cluster', 'leave', '-q']);
-    assert.equal(out, '');
-    assert.match(err, /^Warning: any node on the local network/);
-    await until('the log warns', () => /has left its cluster, so any node/.test(node.log));
-    assert.equal(await canNeighbourDownload(neighbour, node, hash), true);
+  await t.test('it keeps its rule and its shares', async () => {
+    await node.ticket(shared);
+    assert.doesNotMatch((await node.succeed(['cluster', 'leave'])).err, /Warning/);
+    assert.deepEqual([await canDownload(other, node, hash), await canDownload(other, node, shared)], [false, true]);
   });
 
   await t.test('--stay-closed changes nothing if there is no cluster to leave', async () => {
+    await node.succeed(['access', 'anyone']);
     assert.equal((await node.call('DELETE', '/api/v1/cluster?stay_closed=true')).status, 404);
-    assert.equal((await node.api('GET', '/access')).peers, 'anyone');
+    assert.equal(await ruleOf(node), 'anyone');
   });
 
-  await t.test('--stay-closed refuses neighbours, also after kill -9', async () => {
+  await t.test('--stay-closed ends the rule anyone, also after kill -9', async () => {
     await node.api('POST', '/cluster');
-    assert.doesNotMatch((await node.succeed(['cluster', 'leave', '--stay-closed'])).err, /Warning/);
+    await node.succeed(['cluster', 'leave', '--stay-closed']);
     await node.killAndRestart();
-    assert.equal(await canNeighbourDownload(neighbour, node, hash), false);
-    await node.api('PUT', '/tags/plan', { json: { hash } });
-    const search = async () => (await neighbour.api('GET', '/resolve?what=plan&peers=true')).matches.length;
-    assert.equal(await search(), 0);
-    await node.ticket(hash);
-    assert.equal(await search(), 1);
-    assert.equal(await canDownload(neighbour, node, hash), true);
-    await node.succeed(['access', '--withdraw', hash]);
+    assert.deepEqual([await ruleOf(node), await canDownload(other, node, hash)], ['members', false]);
   });
 
   await t.test('the members of its next cluster are admitted', async () => {
     await node.api('POST', '/cluster');
-    await untilLinked(node, await admit(node, neighbour));
-    assert.equal(await canDownload(neighbour, node, hash), true);
+    await untilLinked(node, await admit(node, other));
+    assert.equal(await canDownload(other, node, hash), true);
   });
 
-  await t.test('a removed node stays closed, and warns when it leaves', async (tt) => {
-    const [kept, outsider] = await Promise.all([addFile(neighbour), start(tt)]);
-    await node.api('DELETE', `/cluster/members/${neighbour.id}`);
-    await until('the node knows of its removal', async () => await stateOf(neighbour) === 'removed');
-    assert.equal(await canDownload(outsider, neighbour, kept), false);
-    assert.match((await neighbour.succeed(['cluster', 'leave'])).err, /^Warning/);
-  });
-
-  await t.test('a node that stays closed leaves again without a warning', async () => {
-    assert.match((await node.succeed(['cluster', 'leave'])).err, /stay closed/);
-    assert.deepEqual((await node.api('GET', '/access')).peers, []);
+  await t.test('a removed node stays closed, also when it leaves', async (tt) => {
+    const [kept, outsider] = await Promise.all([addFile(other), start(tt)]);
+    await node.api('DELETE', `/cluster/members/${other.id}`);
+    await until('the node knows of its removal', async () => await stateOf(other) === 'removed');
+    assert.equal(await canDownload(outsider, other, kept), false);
+    await other.succeed(['cluster', 'leave']);
+    assert.equal(await canDownload(outsider, other, kept), false);
   });
 
   await t.test('an empty list of peers survives a restart', async () => {
     await node.api('PUT', '/access', { json: { peers: [] } });
     await node.stopAndRestart();
-    assert.deepEqual((await node.api('GET', '/access')).peers, []);
+    assert.deepEqual(await ruleOf(node), []);
+  });
+
+  await t.test('the stored rule of --stay-closed in 0.9.0 overrides the setting', async (tt) => {
+    const dir = tempDir(tt);
+    writeFileSync(join(dir, 'access'), 'firn-access 1\npeers closed\n');
+    assert.equal(await ruleOf(await startNode(tt, { dir, args: ['--access.peers=anyone'] })), 'members');
   });
 });
 
-test('with cluster.secret, doctor warns unless the rule of docker/ is set', async (t) => {
-  const read = (name) => readFileSync(new URL(`../../../docker/${name}`, import.meta.url), 'utf8');
-  const [, rule] = /FIRN_ACCESS_PEERS: (\w+)/.exec(read('compose.yaml'));
-  assert.ok(read('kubernetes.yaml').includes(`{name: FIRN_ACCESS_PEERS, value: ${rule}}`));
-  const [open, closed, outsider] = await Promise.all([Firnd.start(t, { cluster: 'sesame' }),
-    Firnd.start(t, { cluster: 'sesame', env: { FIRN_ACCESS_PEERS: rule } }), start(t)]);
-  const warns = async (node) =>
-    /cluster.secret does not protect/.test((await node.cli(['doctor'])).out);
+test('with cluster.secret, doctor warns about the rule anyone', async (t) => {
+  const [open, closed] = await Promise.all([{ FIRN_ACCESS_PEERS: 'anyone' }, {}]
+    .map((env) => Firnd.start(t, { cluster: 'sesame', env })));
+  const warns = async (node) => /access rule is anyone/.test((await node.cli(['doctor'])).out);
   assert.deepEqual([await warns(open), await warns(closed)], [true, false]);
-  const hash = await addFile(closed);
-  assert.equal(await canDownload(outsider, closed, hash), false);
-  assert.equal(await canNeighbourDownload(open, closed, hash), true);
 });
 
 test('access.peers still applies after a share', async (t) => {

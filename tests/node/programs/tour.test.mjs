@@ -18,7 +18,7 @@ import { STEP_MS, within } from '../lib/wait.mjs';
 const ISOLATED = fileURLToPath(new URL('../isolated', import.meta.url));
 const END = 'the command has ended with ';
 // These read what another node has sent, which can take longer on a busy machine.
-const REPEATABLE = /^sleep |\/topology|\/resolve/;
+const REPEATABLE = /^sleep |\/topology/;
 
 /** A shell in a built clone, on a network of its own, with the first node running. */
 class Shell {
@@ -102,24 +102,12 @@ describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
     await shell.follow(README);
   });
 
-  test('of docs/rest.md works, and the hint for a name on a peer leads to it', async (t) => {
+  test('of docs/rest.md works, and the hint for a name on a peer says what to do', async (t) => {
     const shell = await Shell.start(t);
-    const commands = commandsOfPage(ONE_MACHINE);
-    const find = commands.findIndex(({ text }) => text.includes('/resolve'));
-    for (const { text, shown } of commands.slice(0, find + 1)) await shell.expect(text, shown);
-
-    // The second node finds the current version of a name, and not a deleted one.
-    const lookUp = commands[find].text.replace('report.bin', 'todo.txt');
-    await shell.expect(`! (${lookUp})`);
-    for (const text of ['three', 'four']) {
-      await shell.expect(`echo ${text} | curl -fsS -T - "$A/blobs?tag=todo.txt&keep=tag"`);
-      await shell.expect(`(${lookUp} && curl -fsS "$B/blobs/$HASH?fetch=peers")`, [text]);
-    }
-    for (const { text, shown } of commands.slice(find + 1)) await shell.expect(text, shown);
+    await shell.follow(ONE_MACHINE);
 
     const hint = (query) => shell.expect(`curl -sS "$A/tags/absent/content${query}" | jq -er .hint`);
-    assert.match(await hint('?fetch=peers'), /resolve\?what=NAME&peers=true/);
-    assert.doesNotMatch(await hint(''), /resolve/);
+    assert.match(await hint('?fetch=peers'), /ticket/);
     await shell.expect('firn cluster new');
     assert.doesNotMatch(await hint('?fetch=peers'), /Without a cluster/);
   });

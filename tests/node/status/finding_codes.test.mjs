@@ -15,7 +15,7 @@ const UNRELATED = ['status/finding_codes', 'status/prometheus', 'cli/doctor', 'c
 const BY_PASSAGE = {
   disk_stalled: ['status/stalled_disk', 'is failing: store: the disk has not responded'],
   keys_near_limit: ['status/prometheus', "untilFiring('FirnKeysNearCountLimit'"],
-  files_unprotected: ['auth/share', 'cluster.secret does not protect'],
+  files_unprotected: ['auth/share', 'access rule is anyone'],
   cluster_split: ['cluster/provision', 'refuses this node'],
   bootstrap_set: ['cluster/provision', 'bootstrap is still set'],
   peer_cloned: ['cluster/clones', "endsWith('_cloned')"],

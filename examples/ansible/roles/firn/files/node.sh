@@ -76,7 +76,7 @@ apply() {
     systemctl --quiet is-active firnd || was_running=false
     rm -rf previous
     mkdir previous
-    # The files come first, because a node outside a cluster serves any peer.
+    # The files come first, because the installation starts the node.
     for file; do
         [ ! -e "/etc/firn/$file" ] || cp -p "/etc/firn/$file" previous
         cp "staged/$file" "/etc/firn/$file.new"
