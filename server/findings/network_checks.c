@@ -514,10 +514,9 @@ static void check_cluster(struct findings *f, const struct node *n)
                      "this node is not in a cluster, so other nodes get only "
                      "what it shares by ticket");
     if (strcmp(state, "secret") == 0 && node_access_rule(n) == ACCESS_ANYONE) {
-        item =
-            findings_add(f, FINDING_FILES_UNPROTECTED, NULL,
-                         "the access rule is anyone, so a non-member "
-                         "that knows a hash can download the file");
+        item = findings_add(f, FINDING_FILES_UNPROTECTED, NULL,
+                            "the access rule is anyone, so a non-member "
+                            "that knows a hash can download the file");
         if (rule->len == 1 && strcmp(rule->at[0], "members") == 0)
             finding_set(item, "cli_remedy",
                         "Run `firn access members`: a stored rule overrides "

@@ -52,7 +52,7 @@ static enum err share_documents(struct node *n)
 {
     struct access_ticket *shares = NULL;
     size_t len = 0, cap = 0;
-    const struct doc *doc;
+    struct doc *doc;
     enum err e = ERR_OK;
 
     for (size_t it = 0;
@@ -63,7 +63,9 @@ static enum err share_documents(struct node *n)
         if (!info.has_saved_peers || info.is_shared ||
             doc_is_of_former_cluster(doc))
             continue;
-        e = ARRAY_GROW(shares, len, cap);
+        e = doc_adopt_values(doc);
+        if (e == ERR_OK)
+            e = ARRAY_GROW(shares, len, cap);
         if (e != ERR_OK)
             break;
         shares[len] = (struct access_ticket){.is_doc = true,

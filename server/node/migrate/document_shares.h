@@ -6,7 +6,7 @@
 
 struct node;
 
-/* Share each own or joined document that has saved peers, unless the database records that this was
+/* Share each own or joined document that has saved peers, with its present values, unless the database records that this was
  * done. Call it after the documents are open, and before peers can connect. A failure is logged, and
  * the next start tries again. */
 void migrate_document_shares(struct node *n);

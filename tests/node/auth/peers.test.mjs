@@ -11,6 +11,8 @@ import { admit, untilLinked } from '../lib/cluster.mjs';
 import { ticketWith } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
+import { hex } from '../lib/iroh_wire.mjs';
+import { clusterKey, clusterSecret } from '../lib/peer_messages.mjs';
 import { storedEntries, untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -115,14 +117,14 @@ async function startMode(t, mode) {
   if (mode === 'member list') {
     const [host, member, removed] = await startMembers(t, 2);
     await host.quiet('cluster', 'remove', removed.id);
-    return { host, peers: { member, outsider, removed } };
+    return { host, peers: { member, outsider, removed }, secret: clusterSecret(host) };
   }
   const secret = mode === 'no cluster' ? '' : randomUUID();
   const [host, member] = await Promise.all([start(t, secret), start(t, secret)]);
   await member.connect(host.peer);
   if (secret === '') return { host, peers: { neighbour: member, outsider } };
   await until('the member is linked', () => host.isLinkedTo(member.id));
-  return { host, peers: { member, outsider } };
+  return { host, peers: { member, outsider }, secret };
 }
 
 async function probeRow(world, peer) {
@@ -137,7 +139,7 @@ async function probeRow(world, peer) {
 
 for (const [mode, rules] of Object.entries(MATRIX)) {
   test(`the matrix: ${mode}`, async (t) => {
-    const { host, peers } = await startMode(t, mode);
+    const { host, peers, secret } = await startMode(t, mode);
     const world = {
       host,
       closed: await newDoc(host),
@@ -146,13 +148,12 @@ for (const [mode, rules] of Object.entries(MATRIX)) {
       system: (await host.api('GET', '/docs/metadata')).id,
     };
     // Every node without a cluster has the system document. A cluster issues no write ticket for it, but 0.9.0 did.
-    const secret = (await readFile(join(host.dir, 'keys', `doc-${world.system}`), 'utf8')).trim();
     const system = mode !== 'no cluster' && await share(host, world.system, { mode: 'read' });
     for (const peer of Object.values(peers)) {
       // The peers must not obtain anything from each other.
       await peer.quiet('access', host.id);
       for (const doc of [world.closed, world.open]) await joinDoc(peer, await share(host, doc));
-      if (system) await joinDoc(peer, ticketWith(system, { secret }));
+      if (system) await joinDoc(peer, ticketWith(system, { secret: hex(clusterKey(secret, 'document', 'metadata')) }));
     }
     await revoke(host, world.closed);
 
@@ -216,10 +217,8 @@ for (const mode of ['no cluster', 'cluster.secret', 'member list']) {
   test(`${mode}: a replaced or deleted value never reaches a guest, also after a crash`, async (t) => {
     const { host, peers: { outsider } } = await startMode(t, mode);
     const doc = await newDoc(host);
-    // With a secret, a guest may read files but no values. Otherwise the ticket opens the values.
     await share(host, doc);
-    const canReadValues = mode !== 'cluster.secret';
-    assert.ok(await outsider.canFetch(host, canReadValues ? (await put(host, doc)).hash : await addBlob(host)));
+    assert.ok(await outsider.canFetch(host, (await put(host, doc)).hash));
     for (const size of [10, 50_000]) {
       const [replaced, deleted, kept] = await Promise.all([1, 2, 3].map(() => put(host, doc, randomBytes(size))));
       await host.api('PUT', `/docs/${doc}/entries/${replaced.key}`, { body: 'new' });
@@ -306,8 +305,9 @@ test('the author withdraws a value whose key another member has deleted', async 
   }
 });
 
-test('cluster.secret: a file is readable again when the value with its bytes is deleted', async (t) => {
+test('cluster.secret and the rule anyone: a file is readable again when the value with its bytes is deleted', async (t) => {
   const { host, peers: { outsider } } = await startMode(t, 'cluster.secret');
+  await host.quiet('access', 'anyone');
   const doc = await newDoc(host);
   const { key, hash, body } = await put(host, doc);
   await addBlob(host, body);
