@@ -181,9 +181,17 @@ test('only root and the account of the node need no login, at every loopback add
 test('a closed socket does not count as root', { skip: noAccounts }, async (t) => {
   const node = await Firnd.start(t);
   const body = JSON.stringify({ name: 'planted', scopes: ['admin'] });
+  const port = Number(node.http.split(':')[1]).toString(16).toUpperCase().padStart(4, '0');
   node.freeze(true);
-  await other.sendAndClose(node.http, `POST ${API}/tokens HTTP/1.1\r\nHost: localhost\r\n` +
-    `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`).finally(() => node.freeze(false));
+  try {
+    await other.sendAndClose(node.http, `POST ${API}/tokens HTTP/1.1\r\nHost: localhost\r\n` +
+      `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    // The columns are the remote address, the state FIN_WAIT2, three others, and the uid.
+    await until('the kernel reports uid 0', () =>
+      new RegExp(`:${port} 05( +\\S+){3} +0 `).test(readFileSync('/proc/net/tcp', 'utf8')));
+  } finally {
+    node.freeze(false);
+  }
   const entry = await until('the request is audited', async () => (await node.api('GET', '/audit')).items[0]);
   assert.deepEqual([entry.action, entry.status], ['addToken', 401]);
   assert.deepEqual((await node.api('GET', '/tokens')).items, []);
