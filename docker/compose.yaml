@@ -19,10 +19,8 @@ x-node: &node
   stop_grace_period: 60s
   environment: &settings
     FIRN_CLUSTER_JOIN: ${FIRN_INVITATION:-}
-    # For an existing deployment with a shared secret instead of an invitation. The
-    # secret alone does not keep non-members from downloading files.
+    # For an existing deployment with a shared secret instead of an invitation.
     FIRN_CLUSTER_SECRET: ${FIRN_CLUSTER_SECRET:-}
-    FIRN_ACCESS_PEERS: members
     # For each node. Without a quota, cached uploads fill the disk that the volumes share.
     FIRN_STORE_QUOTA: ${FIRN_STORE_QUOTA:-}
     # All nodes have this name, and each dials the others.

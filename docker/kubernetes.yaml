@@ -102,12 +102,10 @@ spec:
             - name: FIRN_CLUSTER_BOOTSTRAP
               valueFrom:
                 configMapKeyRef: {name: firn-bootstrap, key: bootstrap, optional: true}
-            # For an existing deployment with a shared secret instead of an invitation. The
-            # secret alone does not keep non-members from downloading files.
+            # For an existing deployment with a shared secret instead of an invitation.
             - name: FIRN_CLUSTER_SECRET
               valueFrom:
                 secretKeyRef: {name: firn, key: secret, optional: true}
-            - {name: FIRN_ACCESS_PEERS, value: members}
             # 80 % of the volume below, which cached uploads would otherwise fill. Change both together.
             - {name: FIRN_STORE_QUOTA, value: 16GiB}
             - {name: FIRN_DISCOVERY_STATIC, value: "firn:8421"}
