@@ -17,7 +17,7 @@ const constantsOf = (name, prefix) => new RegExp(`(?<=enum ${name} \\{(?:[^}]*[,
 /** For each set of types: a pattern, and the files or folders in which it finds them. */
 const DEFINITIONS = {
   protocols: [/(?:ALPN\w*|alpn =)[\s\\]+"([^"]+)"/g, 'p2p', 'server', 'lib'],
-  blobRequests: [/(?:^ {4}REQUEST_|#define SEND_(?=\w+_REQUEST ))(\w+?)(?:_REQUEST)?\b/gm,
+  blobRequests: [/(?:(?<=enum request_kind \{[^}]*)\bREQUEST_|#define SEND_(?=\w+_REQUEST ))(\w+?)(?:_REQUEST)?\b/g,
     'p2p/blobs/blob_wire.h', 'p2p/blobs/send_status.h'],
   treeRequests: [constantsOf('tree_request_kind', 'TREE_REQUEST_'), 'p2p/blobs/tree_wire.h'],
   // The excluded constants are only pieces of an ITEM, or mark the end of a message.
