@@ -646,8 +646,9 @@ paths:
         ranges.
 
         With `fetch=peers`, the node fetches missing bytes from connected peers, verifies and
-        stores them, and streams them in order. The fetch appears as a transfer with priority
-        `high`. If the client disconnects, the transfer continues until the blob is complete or
+        stores them, and streams them in order. A node outside the cluster provides only what it has
+        shared. The fetch appears as a transfer with priority `high`.
+        If the client disconnects, the transfer continues until the blob is complete or
         the transfer is cancelled. With `Range`, the requested bytes are fetched first and the
         response waits only for them. Concurrent requests for short ranges are fetched in
         parallel.
@@ -678,7 +679,7 @@ paths:
 
         | Failure | Response |
         |---|---|
-        | no peer has the blob | `404` |
+        | no peer has the blob, or shares it with this node | `404` |
         | no peer is connected, responds, or sends the blob within `timeout` | `504` |
         | all peers that have the blob fail | `502` |
         | a failure after the first byte | the connection is closed, and `error` of the transfer gives the reason. A new request reuses the bytes already fetched |
@@ -973,8 +974,7 @@ paths:
         - name: expires
           in: query
           description: |
-            Lifetime of the share in seconds. If read access is restricted (`GET
-            /api/v1/access`), anyone with the ticket can download the blob for this long.
+            Lifetime of the share in seconds. It has no effect under the access rule `anyone`.
           schema: {type: number, minimum: 1, maximum: 315360000, default: 604800}
         - name: open
           in: query
@@ -1007,9 +1007,10 @@ paths:
       tags: [blobs, peers]
       summary: List the peers that have a blob
       description: |
-        Queries every linked Firn node and every member of the cluster, and includes earlier
-        announcements from peers. `missing` lists the nodes without a result within `timeout`. A
-        peer's response is only a claim; a transfer verifies it.
+        Queries every member of the cluster, and includes their earlier announcements. Other linked
+        nodes are queried only if neither this node nor a linked member has the blob, and report
+        only what this node may read. `missing` lists the nodes without a result within `timeout`.
+        A peer's response is only a claim; a transfer verifies it.
       parameters:
         - name: timeout
           in: query
@@ -1317,7 +1318,7 @@ paths:
       tags: [blobs, peers]
       summary: List the peers that have each of several blobs
       description: |
-        Sends one query for all hashes to every linked Firn node. Peers that have only part of a
+        Sends one query for all hashes to every linked member. Members that have only part of a
         blob are omitted. `missing` lists the members without a link, and the peers that do not
         respond within `timeout`. A peer's response is only a claim; a transfer verifies it.
       parameters:
@@ -2068,7 +2069,7 @@ paths:
         With `fetch=peers`, the name is a tag or a file name on any member, and means its newest
         version, as in `resolve` with `newest=true`. A collection is downloaded before the
         redirect. If it consists of one file and `format` is absent, the target is that file.
-        A node without a cluster finds only its own names; use `resolve` with `peers=true` there.
+        A node without a cluster finds only its own names.
       parameters:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
@@ -3945,7 +3946,7 @@ paths:
                   next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
-                  - {id: 5a3ccd2e9b7a7b6a0bf6ed1d90b5c2f8d1c1b7f8c4b3e2a190817263544f5e6d, name: cluster-config, capability: write, shared: true, entries: 12, bytes: 4096, missing: 0, peers: 2, syncing: 0, created: "2026-11-20T10:11:12.345Z", last_sync: "2026-11-20T10:12:00.001Z"}
+                  - {id: 5a3ccd2e9b7a7b6a0bf6ed1d90b5c2f8d1c1b7f8c4b3e2a190817263544f5e6d, name: cluster-config, capability: write, shareable: read, shared: true, entries: 12, bytes: 4096, missing: 0, peers: 2, syncing: 0, created: "2026-11-20T10:11:12.345Z", last_sync: "2026-11-20T10:12:00.001Z"}
                 next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -3958,9 +3959,8 @@ paths:
         If this node has a document with that name, the response is that document (`200`),
         unchanged. The name is valid on this node only; other nodes know the document by its id.
 
-        `metadata`, `node-state` and `cluster-config` exist from the first start. All nodes with
-        the same `cluster.secret` share them; nodes without a secret share them on the local
-        network only.
+        `metadata`, `node-state` and `cluster-config` exist from the first start. The members of a
+        cluster share them. Without a cluster, they stay on this node.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -4041,9 +4041,16 @@ paths:
       tags: [docs]
       summary: Create a ticket that lets another node join the document
       description: |
-        A write ticket contains the secret of the document. Anyone who has the ticket can write,
-        and this access cannot be revoked. The response is `403` (`doc_read_only`) if this node
-        has only read access.
+        The request creates a share: until it expires or is revoked
+        (`DELETE /api/v1/access/tickets/{id}`), anyone with the ticket can sync the document with this node.
+
+        A write ticket contains the secret of the document, which cannot be changed. Its holder can
+        write through any node that still shares the document.
+
+        `shareable` of the document gives the widest mode that this node accepts. The response is
+        `403` (`doc_read_only`) for a write ticket if this node has only read access. It is `409`
+        (`doc_not_shareable`) for a write ticket to a document of the present or a former cluster,
+        and for any ticket to the built-in documents of a node without a cluster.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -4065,7 +4072,6 @@ paths:
                   ticket: {type: string}
                   mode: {$ref: "#/components/schemas/DocCapability"}
                   id: {type: string, description: "The id of the document, by which the share is revoked."}
-                  writes_ignored: {type: boolean, description: "The ticket is a write ticket, but this node ignores the writes of non-members, because the document belongs to its cluster or to a former one."}
                   opened: {$ref: "#/components/schemas/ShareOpened"}
                   readers: {$ref: "#/components/schemas/ShareReaders"}
                   expires: {$ref: "#/components/schemas/ShareExpires"}
@@ -4073,6 +4079,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4397,6 +4404,10 @@ paths:
         transit. When syncing with all peers, the node stops waiting for peers that have been
         silent for a second, once any other peer is in sync. Those peers are reported as
         `syncing`, with an `error`.
+
+        The response is `424` (`doc_sync_refused`) if the peer lacks the document, or if one of the
+        two nodes does not share it with the other. It is `409` (`doc_not_shareable`) for the
+        built-in documents of a node without a cluster.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -4408,6 +4419,7 @@ paths:
         "200": {$ref: "#/components/responses/DocSync"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "424": {$ref: "#/components/responses/Problem"}
@@ -4945,8 +4957,9 @@ paths:
         With `newest=true`, the node queries all members even if it has a match. For a tag or
         file name, the only match is then the content that was added last, and `newest`
         describes that version. If there is no such content, as for a hash, the response is that
-        of `peers=true`. Without a cluster, the node queries its neighbours only if it has no match. If
-        only one of them has the name, the only match is its newest version, and `newest` is absent.
+        of `peers=true`.
+
+        A node without a cluster queries no other node.
       parameters:
         - name: what
           in: query
@@ -4977,7 +4990,7 @@ paths:
                 properties:
                   what: {type: string}
                   level: {type: [string, "null"], enum: [hash, tag, name, prefix, peer, null]}
-                  from_members: {type: boolean, description: "Present only for matches from other nodes. If false, this node has no cluster, so any node on the local network may have supplied the names and the content."}
+                  from_members: {type: boolean, description: "Present only for matches from other nodes, and always true."}
                   matches: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Match"}}
                   missing: {$ref: "#/components/schemas/Missing"}
                   newest: {$ref: "#/components/schemas/NameVersion"}
@@ -5938,18 +5951,14 @@ paths:
       tags: [cluster]
       summary: Leave the cluster
       description: |
-        **Without `stay_closed`, any node on the local network can afterwards find the files of
-        this node by name and download them**, unless `open_without_cluster` of
-        `GET /api/v1/access` is false. The node then logs a warning.
+        The node keeps its files, documents, shares and access rule.
 
         If `join` of `GET /api/v1/cluster` is not null, the node tries to join again at its next start.
       parameters:
         - name: stay_closed
           in: query
           description: |
-            Deny read access to all other nodes while this node has no cluster, and allow only
-            members after it joins one again. A list of nodes in `peers` and existing shares
-            remain in effect. `PUT /api/v1/access` clears this state.
+            Replace the access rule `anyone` with `members`. Other rules and existing shares are unchanged.
           schema: {type: boolean, default: false}
         - name: new_identity
           in: query
@@ -6640,7 +6649,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Access"}
-              example: {peers: members, open_without_cluster: true, tickets: [{kind: blob, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z"}]}
+              example: {peers: members, open_without_cluster: false, tickets: [{kind: blob, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z"}]}
         "400": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
@@ -7925,7 +7934,7 @@ components:
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Doc"}
-          example: {id: 5a3ccd2e9b7a7b6a0bf6ed1d90b5c2f8d1c1b7f8c4b3e2a190817263544f5e6d, name: settings, capability: write, shared: false, entries: 0, bytes: 0, missing: 0, peers: 0, syncing: 0, created: "2026-11-20T10:11:12.345Z", last_sync: null}
+          example: {id: 5a3ccd2e9b7a7b6a0bf6ed1d90b5c2f8d1c1b7f8c4b3e2a190817263544f5e6d, name: settings, capability: write, shareable: write, shared: false, entries: 0, bytes: 0, missing: 0, peers: 0, syncing: 0, created: "2026-11-20T10:11:12.345Z", last_sync: null}
     DocPut:
       description: "`201`: the key had no value. `200`: it had one."
       headers:
@@ -8055,7 +8064,7 @@ components:
           type: string
           enum: [none, secret, member, removed]
           description: |
-            `none`: every node on the local network shares the documents. `secret`: every node
+            `none`: this node is not in a cluster. `secret`: every node
             that knows `cluster.secret` is a member. `removed`: this node was removed.
         name: {type: [string, "null"]}
         founder: {type: [string, "null"], description: The node that created the cluster.}
@@ -8324,7 +8333,7 @@ components:
       required: [peers, open_without_cluster, tickets]
       properties:
         peers: {$ref: "#/components/schemas/AccessPeers"}
-        open_without_cluster: {type: boolean, description: Nodes on the local network may read while this node has no cluster., readOnly: true}
+        open_without_cluster: {type: boolean, description: "Any node may read while this node has no cluster, because the rule is `anyone`.", readOnly: true}
         tickets:
           readOnly: true
           type: array
@@ -8335,7 +8344,7 @@ components:
               kind: {type: string, enum: [blob, sequence, document]}
               id: {type: string}
               created: {type: string, format: date-time}
-              expires: {type: string, format: date-time}
+              expires: {type: [string, "null"], format: date-time, description: Null if the share lasts until it is revoked.}
     ShareOpened:
       type: boolean
       description: |
@@ -8346,14 +8355,14 @@ components:
       enum: [anyone, ticket, members, listed]
       description: |
         Who can download with the ticket. `anyone`: every node, without a time limit, because
-        `peers` of `GET /api/v1/access` is `anyone`. `ticket`: every node, until `expires`.
+        `peers` of `GET /api/v1/access` is `anyone`. `ticket`: every node, until the share ends.
         `members`, `listed`: no share exists, and `peers` applies.
     ShareExpires:
       type: [string, "null"]
       format: date-time
-      description: The end of the share if `readers` is `ticket`. A later call can extend it, but not shorten it.
+      description: The end of the share if `readers` is `ticket`, or null if the share lasts until it is revoked. A later call can extend it, but not shorten it.
     AccessPeers:
-      description: Members of the cluster, anyone who knows a hash or the id of a document, or the nodes with these ids. A request may also list the names of members, which are stored as ids.
+      description: The members of the cluster (the default; no node if there is no cluster), anyone who knows a hash or the id of a document, or the nodes with these ids. A request may also list the names of members, which are stored as ids.
       oneOf:
         - {type: string, enum: [members, anyone]}
         - {type: array, maxItems: 1000, items: {type: string}}
@@ -8920,7 +8929,7 @@ components:
         since: {$ref: "#/components/schemas/Time", description: Time of the last change of `state`.}
         uptime_s: {type: [integer, "null"], format: int64, minimum: 0, description: Duration of the connection; null if not connected.}
         pinned: {type: boolean, description: An operator added this peer; the node always connects to it again.}
-        member: {type: boolean, description: 'The peer is connected and shares the documents of the cluster: it knows the secret, or is on the local network if no secret is set.'}
+        member: {type: boolean, description: The peer is connected and belongs to this node's cluster. Always false without a cluster.}
         banned: {type: boolean}
         addresses: {type: array, items: {$ref: "#/components/schemas/PeerAddress"}}
         path:
@@ -8958,7 +8967,7 @@ components:
         since: {$ref: "#/components/schemas/Time", description: Time of the last change of `state`.}
         uptime_s: {type: [integer, "null"], format: int64, minimum: 0, description: Duration of the connection; null if not connected.}
         pinned: {type: boolean, description: An operator added this peer; the node always connects to it again.}
-        member: {type: boolean, description: 'The peer is connected and shares the documents of the cluster: it knows the secret, or is on the local network if no secret is set.'}
+        member: {type: boolean, description: The peer is connected and belongs to this node's cluster. Always false without a cluster.}
         banned: {type: boolean}
         addresses: {type: array, items: {$ref: "#/components/schemas/PeerAddress"}}
         path:
@@ -9576,7 +9585,7 @@ components:
         name: {type: [string, "null"]}
         size: {type: [integer, "null"], format: int64, minimum: 0}
         created: {$ref: "#/components/schemas/Time"}
-        expires: {$ref: "#/components/schemas/Time"}
+        expires: {type: [string, "null"], format: date-time, description: Null if the share lasts until it is revoked.}
         downloads:
           type: [integer, "null"]
           format: int64
@@ -10842,15 +10851,16 @@ components:
       required: [mode]
       properties:
         mode: {$ref: "#/components/schemas/DocCapability"}
-        expires_s: {type: integer, minimum: 1, maximum: 315360000, default: 604800, description: "Lifetime of the share in seconds. If read access is restricted, anyone with the ticket can read the document for this long."}
+        expires_s: {type: integer, minimum: 1, maximum: 315360000, description: "Lifetime of the share in seconds. The default is 604800. On a node that has neither a member list nor an explicit access rule, the share lasts by default until it is revoked."}
         format: {type: string, enum: [iroh-0.35, iroh-0.94], default: iroh-0.35, description: "Release of iroh that will read the ticket. From 0.94 on iroh finds the addresses only in its own format. Firn reads both."}
     Doc:
       type: object
-      required: [id, name, capability, shared, entries, bytes, missing, peers, syncing, created, last_sync]
+      required: [id, name, capability, shareable, shared, entries, bytes, missing, peers, syncing, created, last_sync]
       properties:
         id: {type: string, pattern: "^[0-9a-f]{64}$", description: Public key of the document.}
         name: {type: [string, "null"], description: Name on this node.}
         capability: {$ref: "#/components/schemas/DocCapability", description: What this node may do with the document.}
+        shareable: {type: [string, "null"], enum: [read, write, null], description: "The widest mode in which this node shares the document, or null if it refuses every share."}
         shared: {type: boolean, description: The document belongs to the cluster and cannot be deleted.}
         entries: {type: integer, format: int64, minimum: 0, description: "Number of entries with a value. Entries of two authors for one key count twice."}
         bytes: {$ref: "#/components/schemas/Bytes", description: Total size of the values of these entries.}
@@ -11351,6 +11361,7 @@ components:
         - doc_name_taken
         - doc_shared
         - doc_not_shareable
+        - doc_sync_refused
         - doc_clock
         - too_many_docs
         - upload_not_found

@@ -209,7 +209,9 @@ static const struct advice {
      "`firn transfers` shows the result of the transfer."},
     {"transfer_cancelled", HIDE, "Run the command again to resume."},
     {"peer_denied", SHOW,
-     "Run `firn access` on that node to see which nodes can download."},
+     "Ask the sender to share the file with `firn send`, or form a cluster "
+     "with that node.\n"
+     "A ticket stops working when its share expires or is revoked."},
     {"transfer_failed", SHOW,
      "`firn transfers` shows the result of the transfer."},
     {"wait_timeout", SHOW,
@@ -219,7 +221,12 @@ static const struct advice {
      "and `firn connect PEER` retries."},
     {"doc_name_taken", HIDE, "Choose another name."},
     {"doc_not_shareable", SHOW,
-     "Create a document with `firn docs new`, and share that one."},
+     "Create a document with `firn docs new` and share that one, or form a "
+     "cluster with the other node."},
+    {"doc_sync_refused", SHOW,
+     "Run `firn docs share` on one node and `firn docs join` on the other, or "
+     "form a cluster.\n"
+     "A ticket stops working when its share expires or is revoked."},
     {"doc_shared", HIDE,
      "`firn docs rm DOC KEY` deletes keys from the document."},
     {"doc_clock", SHOW,
@@ -258,8 +265,7 @@ static const struct advice {
      "Ask the peer's operator for its current id and address."},
     {"doc_lines_failed", SHOW, "Correct those lines and import them again."},
     {"peer_refused", HIDE,
-     "The peer may have banned this node, ended its share or reached its peer "
-     "limit."},
+     "The peer may have banned this node or reached its peer limit."},
     {"headers_too_large", SHOW,
      "Check FIRN_TOKEN, and any proxy in front of the node."},
     {"blob_damaged", HIDE,

@@ -230,12 +230,14 @@ struct doc *docs_shared(const struct docs *d, const char *name);
  * with 0. */
 struct doc *docs_next(const struct docs *d, size_t *it);
 
-/* Make a ticket with this node's addresses, for reading or for writing too. The
- * caller frees it. `layout` is that of the iroh version which is to read it
- * (ticket.h).
+/* May this node share the document, for reading or for writing too?
  *   ERR_ACCESS    this node may not write itself
- *   ERR_CONFLICT  the ticket would not work; `em` says why
- *   ERR_NOMEM */
+ *   ERR_CONFLICT  the ticket would not work; `em`, which may be NULL, says why */
+ERR_RESULT enum err doc_check_share(const struct doc *doc, bool may_write,
+                                    struct errmsg *em);
+
+/* Make a ticket with this node's addresses. The caller frees it. `layout` is that of the iroh version
+ * which is to read it (ticket.h). The errors are those of doc_check_share(), and ERR_NOMEM. */
 ERR_RESULT enum err doc_share(const struct doc *doc, bool may_write,
                               enum node_addr_layout layout, char **out,
                               struct errmsg *em);

@@ -333,8 +333,8 @@ void docs_join(struct docs *d, const char *ticket, const char *name,
     free(t);
 }
 
-static enum err check_share(const struct doc *doc, bool may_write,
-                            struct errmsg *em)
+enum err doc_check_share(const struct doc *doc, bool may_write,
+                         struct errmsg *em)
 {
     if (members_is_lone(doc->docs, &doc->row.id)) {
         err_set(em,
@@ -358,7 +358,7 @@ static enum err check_share(const struct doc *doc, bool may_write,
 enum err doc_share(const struct doc *doc, bool may_write,
                    enum node_addr_layout layout, char **out, struct errmsg *em)
 {
-    enum err e = check_share(doc, may_write, em);
+    enum err e = doc_check_share(doc, may_write, em);
     struct doc_ticket *t;
 
     if (e != ERR_OK)

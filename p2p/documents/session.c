@@ -455,8 +455,8 @@ static const char *refusal_text(enum sync_refusal why)
 {
     switch (why) {
     case SYNC_NOT_FOUND:
-        return "the peer does not have the document, or does not allow syncing "
-               "it";
+        return "the peer does not have the document, or does not share it "
+               "with this node";
     case SYNC_ALREADY:
         return "a sync of the document with this peer is already running";
     default:

@@ -359,11 +359,14 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
             if (!run->shares_conn)
                 conn_close(c, 0, "");
             conn_unref(c);
-            end_run(run, &(struct session_result){
-                             .err = ERR_REFUSED,
-                             .error = "the peer may not read this document",
-                             .was_dialled = run->is_out,
-                             .was_withheld = true});
+            end_run(
+                run,
+                &(struct session_result){
+                    .err = ERR_REFUSED,
+                    .error =
+                        "this node does not share the document with the peer",
+                    .was_dialled = run->is_out,
+                    .was_withheld = true});
             return;
         }
         configure(run, &cfg);

@@ -31,6 +31,11 @@ ERR_RESULT enum err share_resolve(const struct http_job *job,
                                   const struct access_ticket *t, bool opens,
                                   struct share *out);
 
+/* The hint for a blob that no peer has offered. A peer does not reveal what it withholds. */
+#define SHARE_HINT_NOT_OFFERED                                                 \
+    "A node outside the cluster provides a file only while it is shared. "     \
+    "Share the file on a node that has it, or form a cluster with that node."
+
 /* [any] The time, or null for 0 and ACCESS_NEVER_MS. Returns NULL if out of memory. */
 json_t *json_share_expiry(uint64_t expires_ms);
 

@@ -52,8 +52,8 @@
       "Lift the ban with POST /api/v1/peers/{id}/unban.")                      \
     X(PEER_DENIED, "peer_denied", 403, false,                                  \
       "Another node does not allow this node to download the file",            \
-      "Change the access rule of the node that `detail` names, or share the "  \
-      "file there.")                                                           \
+      "Share the file on the node that `detail` names, or form a cluster "     \
+      "with that node.")                                                       \
     X(DOC_READ_ONLY, "doc_read_only", 403, false,                              \
       "The document is read-only on this node",                                \
       "Join the document again with a write ticket (POST /api/v1/docs/join).") \
@@ -78,7 +78,8 @@
       "GET /api/v1/tags lists all tags.")                                      \
     X(IMAGE_NOT_FOUND, "image_not_found", 404, false,                          \
       "The image, version or channel does not exist",                          \
-      "GET /api/v1/images lists all images.")                                  \
+      "GET /api/v1/images lists all images. Only the members of a cluster "    \
+      "see each other's images.")                                              \
     X(IMAGE_EXISTS, "image_exists", 409, false,                                \
       "This version already exists with different content",                    \
       "Choose another version.")                                               \
@@ -324,7 +325,12 @@
       "Delete its keys instead.")                                              \
     X(DOC_NOT_SHAREABLE, "doc_not_shareable", 409, false,                      \
       "The document cannot be shared in this way",                             \
-      "Create a new document, and share that one.")                            \
+      "Create a new document and share that one, or form a cluster with the "  \
+      "other node.")                                                           \
+    X(DOC_SYNC_REFUSED, "doc_sync_refused", 424, false,                        \
+      "The sync was refused",                                                  \
+      "Share the document on one node and join it on the other, or form a "    \
+      "cluster. A ticket stops working when its share expires or is revoked.") \
     X(DOC_CLOCK, "doc_clock", 409, true,                                       \
       "The clock of this node or of another node is wrong",                    \
       "Compare `date -u` on both machines, correct the wrong clock, and try "  \

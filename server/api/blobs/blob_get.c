@@ -13,6 +13,7 @@
 #include "server/api/blobs/blob_sparse.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/routes.h"
+#include "server/api/share.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/store.h"
@@ -266,7 +267,9 @@ static void reply_not_pulled(struct call *c, enum err e,
 
     switch (e) {
     case ERR_NOT_FOUND:
-        reply_problem(c, PROBLEM_BLOB_NOT_FOUND, "%s", why);
+        reply_problem_with(c, PROBLEM_BLOB_NOT_FOUND,
+                           json_pack("{s:s}", "hint", SHARE_HINT_NOT_OFFERED),
+                           "%s", why);
         break;
     case ERR_TIMEOUT:
         reply_problem(c, PROBLEM_FETCH_TIMEOUT, "%s", why);

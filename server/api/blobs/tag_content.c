@@ -301,9 +301,9 @@ static const char hint_without_fetch[] =
     "GET /api/v1/tags lists the tags of this node. For a file name, or for a "
     "name on another node, add ?fetch=peers.";
 static const char hint_without_cluster[] =
-    "Without a cluster, this path finds only local names. "
-    "Find the hash with GET /api/v1/resolve?what=NAME&peers=true, "
-    "then GET /api/v1/blobs/{hash}?fetch=peers.";
+    "This node is not in a cluster, so it finds only its own names. Share the "
+    "file on the node that has it and fetch the ticket with POST "
+    "/api/v1/transfers, or form a cluster.";
 
 static void reply_content(struct call *c)
 {

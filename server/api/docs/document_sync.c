@@ -26,6 +26,8 @@ struct doc_sync_job {
     struct node_addr peer;
     /* ---- */
     bool is_off; /* ERR_UNREACHABLE because p2p is off */
+    bool
+        is_local; /* ERR_CONFLICT because the document never leaves this node */
     struct doc_sync_peer *peers;
     size_t len;
 };
@@ -69,6 +71,9 @@ static void synced(enum err e, const struct errmsg *em, void *arg)
             e = ERR_RESET;
         if (e == ERR_OK)
             e = doc == NULL ? ERR_NOT_FOUND : take_peers(s, doc);
+        else if (e == ERR_REFUSED && doc != NULL &&
+                 take_peers(s, doc) != ERR_OK)
+            e = ERR_NOMEM;
     }
     job_finish(&s->job, e);
 }
@@ -93,6 +98,9 @@ static void sync_run(void *arg)
         job_finish(&s->job, ERR_NOT_FOUND);
     } else if (!s->begins) {
         job_finish(&s->job, take_peers(s, doc));
+    } else if (doc_check_share(doc, false, &s->job.em) != ERR_OK) {
+        s->is_local = true;
+        job_finish(&s->job, ERR_CONFLICT);
     } else if (n->quic == NULL) {
         s->is_off = true;
         job_finish(&s->job, ERR_UNREACHABLE);
@@ -166,6 +174,18 @@ static json_t *json_sync_peer(const struct doc_sync_peer *p)
         json_counts(p));
 }
 
+/* Did one of the two nodes deny the document to the other? A peer does not reveal whether it has it. */
+static bool is_unshared(const struct doc_sync_job *s)
+{
+    if (s->job.err != ERR_REFUSED)
+        return s->job.err == ERR_NOT_FOUND && s->ref.is_known;
+    for (size_t i = 0; i < s->len; i++)
+        if (s->peers[i].was_withheld &&
+            (!s->has_peer || node_id_equal(&s->peers[i].id, &s->peer.id)))
+            return true;
+    return false;
+}
+
 static void sync_answered(struct call *c)
 {
     const struct doc_sync_job *s = c->job;
@@ -175,10 +195,11 @@ static void sync_answered(struct call *c)
         if (check_p2p(c))
             reply_problem(c, PROBLEM_P2P_STOPPED,
                           "p2p is off, so no peer is reachable");
+    } else if (s->is_local) {
+        reply_problem(c, PROBLEM_DOC_NOT_SHAREABLE, "%s", s->job.em.text);
+    } else if (is_unshared(s)) {
+        reply_problem(c, PROBLEM_DOC_SYNC_REFUSED, "%s", s->job.em.text);
     } else if (e != ERR_OK) {
-        /* Report a peer that lacks the document as a refusal. */
-        if (e == ERR_NOT_FOUND && s->ref.is_known)
-            e = ERR_REFUSED;
         reply_err(c, e, s->ref.is_known ? SUBJECT_PEER : SUBJECT_DOC,
                   &s->job.em);
     } else {

@@ -24,6 +24,7 @@ struct doc_view {
     struct doc_info info; /* its name is copied below */
     char name[DOC_NAME_MAX + 1];
     struct doc_totals totals;
+    bool is_shareable, is_shareable_for_writing;
 };
 
 /* In each job, the parameters are above the line and the results below it. */
@@ -115,6 +116,8 @@ static void view_fill(struct doc_view *v, const struct doc *doc)
     doc_get_info(doc, &v->info);
     snprintf(v->name, sizeof v->name, "%s", v->info.name);
     v->info.name = v->name;
+    v->is_shareable = doc_check_share(doc, false, NULL) == ERR_OK;
+    v->is_shareable_for_writing = doc_check_share(doc, true, NULL) == ERR_OK;
 }
 
 /* A document's sort key, which remains valid as a cursor after the document is
@@ -546,6 +549,13 @@ json_t *json_doc_news(const struct doc_event *e, const char *name)
         e->peer != NULL ? peer : NULL, "error", *error != '\0' ? error : NULL);
 }
 
+static const char *widest_share(const struct doc_view *v)
+{
+    if (v->is_shareable_for_writing)
+        return "write";
+    return v->is_shareable ? "read" : NULL;
+}
+
 static json_t *json_doc(const struct doc_view *v)
 {
     const struct doc_info *i = &v->info;
@@ -554,9 +564,11 @@ static json_t *json_doc(const struct doc_view *v)
 
     node_id_hex(&i->id, id);
     return json_pack(
-        "{s:s, s:s?, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+        "{s:s, s:s?, s:s, s:s?, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, "
+        "s:o}",
         "id", id, "name", v->name[0] != '\0' ? v->name : NULL, "capability",
-        i->may_write ? "write" : "read", "shared", (int)i->is_shared, "entries",
+        i->may_write ? "write" : "read", "shareable", widest_share(v), "shared",
+        (int)i->is_shared, "entries",
         json_u64(t->sum.entries - t->sum.tombstones), "bytes",
         json_u64(t->sum.bytes), "missing", json_u64(i->contents_missing),
         "peers", json_u64(i->neighbors), "syncing", json_u64(i->syncing),

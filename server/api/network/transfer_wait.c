@@ -7,7 +7,9 @@
 #include "server/api/auth/login.h"
 #include "server/api/long_poll.h"
 #include "server/api/network/transfers.h"
+#include "server/api/share.h"
 #include "server/daemon.h"
+#include "server/http/json.h"
 #include "server/http/reply.h"
 
 struct transfer_wait_job {
@@ -17,7 +19,8 @@ struct transfer_wait_job {
     /* ---- */
     enum err err; /* of the latest look-up */
     enum transfer_state state;
-    bool is_denied; /* a peer has refused the transfer */
+    bool is_denied;    /* a peer has refused the transfer */
+    bool is_unoffered; /* no peer has offered the blob */
     json_t *transfer;
     char etag[ETAG_MAX];
 };
@@ -34,6 +37,8 @@ static void look_up(struct transfer_wait_job *w, bool describes)
         w->state = info->state;
         w->is_denied = info->state == TRANSFER_FAILED &&
                        info->err == ERR_REFUSED && info->import == NULL;
+        w->is_unoffered = info->state == TRANSFER_FAILED &&
+                          info->err == ERR_NOT_FOUND && info->import == NULL;
     }
     if (w->err == ERR_OK && describes) {
         w->transfer = json_transfer(info, daemon_transfer_tag(w->job.daemon));
@@ -93,6 +98,8 @@ static void reply_unsuccessful(struct call *c,
     /* The audit log has the start of the transfer, and gets the refusal too. */
     if (w->is_denied)
         c->is_audited = false;
+    if (w->is_unoffered)
+        more = json_put(more, "hint", json_string(SHARE_HINT_NOT_OFFERED));
     if (w->state == TRANSFER_FAILED)
         reply_problem_with(
             c, w->is_denied ? PROBLEM_PEER_DENIED : PROBLEM_TRANSFER_FAILED,

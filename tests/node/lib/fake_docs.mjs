@@ -38,7 +38,7 @@ export class FakeDoc {
   get json() {
     const all = [...this.entries.values()];
     return {
-      id: this.id, name: this.name, capability: 'write', shared: false,
+      id: this.id, name: this.name, capability: 'write', shareable: 'write', shared: false,
       entries: all.length, bytes: all.reduce((n, e) => n + e.value.length, 0),
       missing: all.filter((e) => !e.held).length, peers: 0, syncing: 0,
       created: zero, last_sync: null, ...this.values,
