@@ -31,6 +31,14 @@ const char *api_waiting_reason(const json_t *cluster)
                : NULL;
 }
 
+bool api_hint_lacks_cluster(const struct cli *c)
+{
+    json_auto_t *node = api_hint(c, "/api/v1/node");
+
+    return strcmp(api_str(json_object_get(node, "cluster"), "state"), "none") ==
+           0;
+}
+
 static void explain_membership(const struct cli *c, struct errmsg *em)
 {
     json_auto_t *node = api_hint(c, "/api/v1/node");

@@ -134,6 +134,9 @@ ERR_RESULT enum err api_check_reply(struct cli *c, const struct http_reply *r,
  * to join. `cluster` is GET /cluster, or the field `cluster` of GET /node. */
 const char *api_waiting_reason(const json_t *cluster);
 
+/* Is the node in no cluster? False if it does not say. */
+bool api_hint_lacks_cluster(const struct cli *c);
+
 /* The body of an answer. ERR_PROTO when it is not a JSON object. */
 ERR_RESULT enum err api_parse(const struct http_reply *r, json_t **out,
                               struct errmsg *em);

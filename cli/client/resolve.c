@@ -113,35 +113,16 @@ static void list_nodes(const json_t *peers, const json_t *names,
     }
 }
 
-void resolve_note_senders(struct cli *c, const char *word,
-                          const struct resolved *resolved)
-{
-    json_auto_t *names = NULL;
-    struct buf senders;
-
-    if (!resolved->is_foreign)
-        return;
-    names = peer_hint_names(c);
-    buf_init(&senders, SIZE_MAX / 2);
-    list_nodes(resolved->peers, names, &senders);
-    if (buf_add_u8(&senders, 0) == ERR_OK)
-        cli_note(c,
-                 "%s comes from %s on the local network, not from a member of "
-                 "a cluster.",
-                 word, (const char *)senders.ptr);
-    buf_clear(&senders);
-}
-
 /* Asks the first member that has the match. The request is forwarded, as with --node. */
-static void describe_found(struct cli *c, const json_t *match, bool is_member,
+static void describe_found(struct cli *c, const json_t *match,
                            struct match_facts *out)
 {
     const char *peer =
         json_string_value(json_array_get(json_object_get(match, "peers"), 0));
     struct cli there = {0};
     char id[PEER_ID_SIZE];
-    bool can_ask = is_member && peer != NULL &&
-                   http_new_worker(c->http, &there.http, NULL) == ERR_OK;
+    bool can_ask =
+        peer != NULL && http_new_worker(c->http, &there.http, NULL) == ERR_OK;
 
     if (can_ask) {
         snprintf(id, sizeof id, "%s", peer);
@@ -152,8 +133,7 @@ static void describe_found(struct cli *c, const json_t *match, bool is_member,
 }
 
 /* "folder  3.00 MiB  added 5 min ago  " on a terminal, otherwise "collection  " or the size. */
-static void put_found(struct cli *c, const json_t *match, bool is_member,
-                      struct buf *line)
+static void put_found(struct cli *c, const json_t *match, struct buf *line)
 {
     struct match_facts facts;
 
@@ -163,7 +143,7 @@ static void put_found(struct cli *c, const json_t *match, bool is_member,
                           is_collection(match) ? "collection" : facts.size);
         return;
     }
-    describe_found(c, match, is_member, &facts);
+    describe_found(c, match, &facts);
     (void)!buf_printf(line, "%s  ", facts.kind);
     if (strcmp(facts.size, "?") != 0)
         (void)!buf_printf(line, "%s  ", facts.size);
@@ -177,7 +157,6 @@ static enum err refuse_found(struct cli *c, const json_t *response,
                              struct errmsg *em)
 {
     const json_t *matches = json_object_get(response, "matches"), *v;
-    bool from_members = api_flag(response, "from_members");
     json_auto_t *names = peer_hint_names(c);
     bool has_collection = false;
     size_t i;
@@ -189,7 +168,7 @@ static enum err refuse_found(struct cli *c, const json_t *response,
         has_collection |= is_collection(v);
         buf_init(&line, SIZE_MAX / 2);
         (void)!buf_printf(&line, "%s  ", api_str(v, "hash"));
-        put_found(c, v, from_members, &line);
+        put_found(c, v, &line);
         list_nodes(json_object_get(v, "peers"), names, &line);
         if (buf_add_u8(&line, 0) == ERR_OK)
             term_line(stderr, (const char *)line.ptr);
@@ -294,35 +273,6 @@ static void note_missing_for(struct cli *c, const json_t *missing,
         cli_note(c, "The search is incomplete. %s: %s.", heading,
                  (const char *)names.ptr);
     buf_clear(&names);
-}
-
-static bool hint_lacks_cluster(const struct cli *c)
-{
-    json_auto_t *node = api_hint(c, "/api/v1/node");
-
-    return strcmp(api_str(json_object_get(node, "cluster"), "state"), "none") ==
-           0;
-}
-
-static enum err add_if_offline(const json_t *peer, void *arg)
-{
-    bool is_offline = strcmp(api_str(peer, "kind"), "firn") == 0 &&
-                      strcmp(api_str(peer, "state"), "connected") != 0 &&
-                      !api_flag(peer, "banned");
-
-    return is_offline && json_array_append_new(arg, json_deep_copy(peer)) != 0
-               ? ERR_NOMEM
-               : ERR_OK;
-}
-
-void resolve_hint_offline(struct cli *c)
-{
-    json_auto_t *offline = json_array();
-
-    if (offline != NULL && !c->quiet && hint_lacks_cluster(c)) {
-        (void)pages_hint_all(c, "/api/v1/peers", add_if_offline, offline);
-        note_missing_for(c, offline, NULL, "These known nodes are offline");
-    }
 }
 
 void resolve_note_missing(struct cli *c, const json_t *response)
@@ -470,7 +420,6 @@ static enum err choose_match(struct cli *c, const json_t *response,
     *out = (struct resolved){
         .is_collection = is_collection(v),
         .peers = json_incref(json_object_get(v, "peers")),
-        .is_foreign = json_is_false(json_object_get(response, "from_members")),
         .is_stale = is_stale(response),
         .is_file_name = is_file_name,
         .has_many_names = json_array_size(json_object_get(v, "names")) > 1,
@@ -548,12 +497,8 @@ static enum err resolve_word(struct cli *c, const char *word, bool ask_peers,
         json_object_get(response, "newest") == NULL) {
         /* Also with --quiet: the owner may only be offline. */
         resolve_note_missing(&(struct cli){0}, response);
-        if (hint_lacks_cluster(c))
-            err_set(em,
-                    "Without a cluster, --owner finds no version of \"%s\" on "
-                    "another node.\n"
-                    "Omit --owner, or use the ticket that `firn send` prints.",
-                    word);
+        if (api_hint_lacks_cluster(c))
+            err_set(em, "--owner needs a cluster.\n" RESOLVE_SHARE_OR_JOIN);
         else
             err_set(em, "No version of \"%s\" that %s has added was found.",
                     word, owner);

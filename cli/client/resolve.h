@@ -16,7 +16,6 @@ struct resolved {
     bool is_collection;
     char name[256];    /* file name, "" if none is known; not cleaned */
     json_t *peers;     /* other nodes that have it, or NULL */
-    bool is_foreign;   /* `peers` are not members of this node's cluster */
     bool is_stale;     /* a newer version may exist, or may have existed */
     bool is_file_name; /* the word matched `name`, not a tag or a hash */
     bool has_many_names;
@@ -34,6 +33,11 @@ ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
 ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
                                    struct resolved *out, struct errmsg *em);
 
+/* The advice for a name that a node without a cluster cannot look up. */
+#define RESOLVE_SHARE_OR_JOIN                                                  \
+    "Share the file with `firn send` on the node that has it, and use the "    \
+    "ticket.\nTo find files by name, form a cluster with `firn cluster new`."
+
 /* The option of each command that calls resolve_newest(), whose warning names it. */
 #define RESOLVE_OPT_OWNER                                                      \
     {"owner", 0, "NODE", OPT_NODES,                                            \
@@ -48,10 +52,6 @@ ERR_RESULT enum err resolve_newest(struct cli *c, const char *word,
 
 /* Does `word` name a collection on this node or on another one? False after an error. */
 bool resolve_hint_is_folder(struct cli *c, const char *word);
-
-/* If `resolved` is foreign, prints its senders on standard error. */
-void resolve_note_senders(struct cli *c, const char *word,
-                          const struct resolved *resolved);
 
 /* As resolve_hash(), but also sets `is_collection` for a complete hash. The
  * field is false if the node does not know the hash. */
@@ -76,9 +76,6 @@ ERR_RESULT enum err resolve_each_with(struct cli *c, const struct opts *o,
 
 /* Name the members in the field `missing` of a response, if there are any. */
 void resolve_note_missing(struct cli *c, const json_t *response);
-
-/* Without a cluster, a response has no such field. Name the known peers that are offline instead. */
-void resolve_hint_offline(struct cli *c);
 
 /* The length of `word` without the slashes that a shell appends to the name of a
  * folder. The functions above accept "photos/" for "photos". */

@@ -605,7 +605,8 @@ static enum err cmd_providers(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         resolve_note_missing(c, v);
     if (e == ERR_OK && json_array_size(items) == 0) {
-        err_set(em, "no connected node has this file");
+        err_set(em,
+                "no connected node has this file, or shares it with this node");
         e = ERR_NOT_FOUND;
     }
     if (e != ERR_OK)
@@ -899,8 +900,8 @@ const struct cmd blobs_commands[] = {
      .summary = "share a stored file or folder and print its ticket",
      .help =
          "Print a ticket with which another node can download WHAT from this\n"
-         "node, using `firn get` or iroh 0.35. In a cluster, the command also\n"
-         "creates a share: anyone who has the ticket can download for a week,\n"
+         "node, using `firn get` or iroh 0.35. The command also creates a\n"
+         "share: anyone who has the ticket can download for a week,\n"
          "or until `firn shares --revoke` revokes the share. Creating a\n"
          "share requires the scope blobs:write; without that scope, the\n"
          "ticket grants no access.\n"
@@ -931,8 +932,9 @@ const struct cmd blobs_commands[] = {
      .synopsis = "WHAT",
      .summary = "list the other nodes that have a file",
      .help =
-         "Query every connected Firn node and list those that have the file.\n"
-         "The exit code is 4 if none has it.\n"
+         "List the members that have the file. If neither this node nor a\n"
+         "connected member has it, also list the other connected nodes that\n"
+         "share it. The exit code is 4 if the list is empty.\n"
          "\n"
          "In a pipe, the tab-separated fields are node id, \"complete\" or\n"
          "\"partial\", size (empty if unknown), stored bytes and time of the\n"

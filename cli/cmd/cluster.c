@@ -563,22 +563,6 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
     return e == ERR_OK ? join(c, o, body, em) : e;
 }
 
-/* Would the files become open to anyone when the node leaves its cluster? */
-static enum err check_opening(struct cli *c, const json_t *cluster, bool *opens,
-                              struct errmsg *em)
-{
-    json_auto_t *access = NULL;
-    const char *state = api_str(cluster, "state");
-    enum err e;
-
-    *opens = false;
-    if (strcmp(state, "member") != 0 && strcmp(state, "removed") != 0)
-        return ERR_OK;
-    e = api_call(c, "GET", ACCESS_PATH, NULL, &access, em);
-    *opens = !json_is_false(json_object_get(access, "open_without_cluster"));
-    return e;
-}
-
 /* Not a note: --quiet and --json must not hide it. */
 static void warn_about_rejoin(const json_t *join)
 {
@@ -597,45 +581,21 @@ static void warn_about_rejoin(const json_t *join)
 static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
-    bool stays_closed = opts_has(o, "stay-closed"), opens = false, asks;
+    bool stays_closed = opts_has(o, "stay-closed");
     json_auto_t *cluster = NULL;
     /* A login of the cluster ends with the membership, so this request comes first. */
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
-    if (e == ERR_OK && !stays_closed)
-        e = check_opening(c, cluster, &opens, em);
     if (e == ERR_OK)
         e = drain_confirm_loss(c, o, NULL, &(uint64_t){0}, em);
     if (e != ERR_OK)
         return e;
-    asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
-           term_is_tty(stderr);
-    if (asks &&
-        !confirm_ask("Without a cluster, any node on the local network can "
-                     "find and download the\n"
-                     "files of this node. `firn cluster leave "
-                     "--stay-closed` prevents that.\n"
-                     "Leave the cluster and open the files?")) {
-        err_set(em, "This node has not left the cluster.");
-        return ERR_CANCELLED;
-    }
     e = api_call(c, "DELETE",
                  stays_closed ? CLUSTER_PATH "?stay_closed=true" : CLUSTER_PATH,
                  NULL, NULL, em);
     if (e != ERR_OK)
         return explain_no_cluster(c, e, em);
-    /* Not a note: --quiet and --json must not hide it. */
-    if (opens && !asks)
-        fputs(
-            "Warning: any node on the local network can now find and download "
-            "the files of\n"
-            "this node. `firn cluster new` restricts access to members again.\n"
-            "`firn cluster leave --stay-closed` leaves without opening the "
-            "files.\n",
-            stderr);
-    else
-        cli_note(c, "Left the cluster.%s",
-                 opens ? "" : " The files stay closed; see `firn access`.");
+    cli_note(c, "Left the cluster.");
     warn_about_rejoin(json_object_get(cluster, "join"));
     return ERR_OK;
 }
@@ -681,9 +641,8 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
     if (strcmp(state, "none") == 0 && *reason != '\0')
         return ERR_OK;
     if (strcmp(state, "none") == 0) {
-        cli_note(c, "This node is not in a cluster, so it shares its documents "
-                    "with any node on the local network. `firn cluster new` "
-                    "creates a cluster.");
+        cli_note(c, "This node is not in a cluster. `firn cluster new` creates "
+                    "one.");
         return ERR_OK;
     }
     if (strcmp(state, "removed") == 0)
@@ -1079,8 +1038,11 @@ static enum err print_access(struct cli *c, const json_t *access,
     if (json_is_string(peers))
         puts(json_string_value(peers));
     else if (json_array_size(peers) == 0)
-        cli_note(c, "No other node may read without a ticket. `firn access "
-                    "anyone` allows all nodes to read.");
+        cli_note(c, "Other nodes can read only what this node shares.");
+    if (is_tty && strcmp(api_str(access, "peers"), "members") == 0 &&
+        api_hint_lacks_cluster(c))
+        cli_note(c, "This node is not in a cluster, so other nodes can read "
+                    "only what it shares.");
     json_array_foreach(peers, i, one)
     {
         const char *name = api_str(names, json_string_value(one));
@@ -1196,7 +1158,7 @@ static const struct opt recover_options[] = {
 
 static const struct opt leave_options[] = {
     {"stay-closed", 0, NULL, OPT_NOTHING,
-     "do not open the files to the local network"},
+     "replace the access rule \"anyone\" with \"members\""},
     {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
 };
@@ -1399,15 +1361,10 @@ static const struct cmd cluster_subcommands[] = {
      .synopsis = "",
      .summary = "leave the cluster",
      .help =
-         "Leave the cluster. This node keeps its files and documents. Once\n"
-         "this node has left, any node on the local network can find and\n"
-         "download its files. The command therefore prints a warning and, on\n"
-         "a terminal, asks for confirmation. It does the same if an image has\n"
-         "no replica on another node; see `firn cluster drain`.\n"
-         "\n"
-         "With --stay-closed, other nodes need a ticket to download. This\n"
-         "restriction lasts until this node joins a cluster again or you\n"
-         "change the access rule with `firn access`.\n"
+         "Leave the cluster. This node keeps its files, documents, shares and\n"
+         "access rule; see `firn help access`. If an image has no replica on\n"
+         "another node, the command prints a warning and, on a terminal, asks\n"
+         "for confirmation; see `firn cluster drain`.\n"
          "\n"
          "A node with an invitation in /etc/firn/join or in its settings "
          "tries\n"
@@ -1441,8 +1398,9 @@ const struct cmd cluster_commands[] = {
          "the access rule immediately: \"members\" admits the members of the\n"
          "cluster, \"anyone\" admits anyone who knows a hash, and a list of "
          "ids\n"
-         "admits those nodes. If this node is not in a cluster, the nodes on\n"
-         "the local network count as members.\n"
+         "admits those nodes. The default is \"members\", which admits no "
+         "node\n"
+         "while this node is not in a cluster. Any other node needs a share.\n"
          "\n"
          "See also docs/access.md.",
      .options = access_options,

@@ -589,18 +589,30 @@ static enum err cmd_docs_new(struct cli *c, const struct opts *o,
 }
 
 /* Wait for the entries, so that the next line of a script finds them. Offline
- * nodes are not an error, because syncing continues in the background. */
-static void wait_for_entries(struct cli *c, const char *id)
+ * nodes are not an error, because syncing continues in the background. A refusal
+ * is one, because waiting does not end it. */
+static enum err wait_for_entries(struct cli *c, const char *id,
+                                 struct errmsg *em)
 {
     struct errmsg why = {0};
     json_auto_t *all = json_object();
     path_auto_t p = {0};
+    enum err e;
 
     doc_path(&p, id, "/sync");
-    if (api_call_slow(c, "POST", path_text(&p), all, NULL, &why) != ERR_OK) {
-        why.text[strcspn(why.text, "\n")] = '\0';
-        cli_note(c, "joined, but no entries have arrived yet: %s", why.text);
+    e = api_call_slow(c, "POST", path_text(&p), all, NULL, &why);
+    if (e == ERR_OK)
+        return ERR_OK;
+    if (strcmp(c->problem, "doc_sync_refused") == 0) {
+        err_set(em,
+                "%s\nThe document remains in `firn docs ls`, and syncs once it "
+                "is shared.",
+                why.text);
+        return e;
     }
+    why.text[strcspn(why.text, "\n")] = '\0';
+    cli_note(c, "joined, but no entries have arrived yet: %s", why.text);
+    return ERR_OK;
 }
 
 static void note_relays(const struct cli *c, const char *ticket)
@@ -630,7 +642,7 @@ static enum err cmd_docs_join(struct cli *c, const struct opts *o,
             json_pack("{s:s, s:s*}", "ticket", ticket, "name", opts_arg(o, 1)),
             &doc, em);
     if (e == ERR_OK && !opts_has(o, "detach"))
-        wait_for_entries(c, api_str(doc, "id"));
+        e = wait_for_entries(c, api_str(doc, "id"), em);
     if (e == ERR_OK)
         e = print_document(c, doc);
     else
@@ -655,12 +667,6 @@ static enum err cmd_docs_share(struct cli *c, const struct opts *o,
         err_wrap(em, "docs share %s", opts_arg(o, 0));
         return e;
     }
-    if (api_flag(v, "writes_ignored"))
-        cli_warn("The writes of a non-member will not arrive, because %s "
-                 "belongs to a cluster.\n"
-                 "To let guests write, share a document that `firn docs new` "
-                 "has created.",
-                 opts_arg(o, 0));
     if (c->json) {
         e = cli_print_json(v);
     } else {
@@ -1562,8 +1568,10 @@ static const struct cmd docs_subcommands[] = {
          "node.\n"
          "Firn reads both formats.\n"
          "\n"
-         "A cluster's own documents, such as metadata, ignore the writes of\n"
-         "non-members, even with --write.",
+         "The share lasts until `firn shares --revoke` revokes it. On a node\n"
+         "with a member list or an explicit access rule, it expires after a\n"
+         "week. The built-in documents, such as metadata, can be shared only\n"
+         "for reading, and only by a member of a cluster.",
      .options = share_options,
      .min_args = 1,
      .max_args = 1,
@@ -1575,7 +1583,8 @@ static const struct cmd docs_subcommands[] = {
      .help =
          "Join a document with a ticket from Firn or iroh, wait for its\n"
          "entries, and print its id and name. If no node with the document is\n"
-         "online, the entries arrive later automatically. If TICKET is \"-\",\n"
+         "online, the entries arrive later automatically. The command\n"
+         "fails if the share has expired or was revoked. If TICKET is \"-\",\n"
          "the ticket is read from standard input.",
      .options = join_options,
      .min_args = 1,

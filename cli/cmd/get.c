@@ -25,6 +25,7 @@
 #include "cli/client/download.h"
 #include "cli/client/outfile.h"
 #include "cli/client/pool.h"
+#include "cli/client/problems.h"
 #include "cli/client/resolve.h"
 #include "cli/client/space.h"
 #include "cli/client/summary.h"
@@ -349,6 +350,21 @@ static void note_missing(struct cli *c, const char *hash)
         resolve_note_missing(c, v);
 }
 
+/* The advice for "blob_not_found" would tell the user to fetch the file. */
+static void explain_unfetched(struct cli *c, const char *hash, enum err e,
+                              struct errmsg *em)
+{
+    struct errmsg text;
+
+    note_missing(c, hash);
+    if (e != ERR_NOT_FOUND)
+        return;
+    err_set(&text,
+            "No connected node has this file, or shares it with this node.\n%s",
+            problem_advice("peer_denied"));
+    problem_reword(em, text.text);
+}
+
 /* Append the ids of the blob's transfers in `state`. Returns false if the node does not list them. */
 static bool list_transfers(struct cli *c, const char *hash, const char *state,
                            char *ids, size_t cap)
@@ -409,7 +425,7 @@ static enum err get_write(struct cli *c, const char *hash, bool is_held,
     e = output_fill(&out, c, em);
     if (!is_held && atomic_load(&out.done) == 0 &&
         (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
-        note_missing(c, hash);
+        explain_unfetched(c, hash, e, em);
     *size = out.size;
     e = output_close(&out, e, em);
     if (!is_held && e == ERR_CANCELLED)
@@ -524,7 +540,7 @@ static const char *name_on_node(const struct get_source *src,
                                 const struct manifest_entry *entry,
                                 char out[static MANIFEST_PART_MAX + 1])
 {
-    if (!src->is_collection || src->is_foreign || entry->fault != NULL ||
+    if (!src->is_collection || entry->fault != NULL ||
         manifest_top(&entry->path).len != entry->path.len)
         return NULL;
     snprintf(out, MANIFEST_PART_MAX + 1, "%.*s", (int)entry->path.len,
@@ -775,7 +791,8 @@ static enum err get_blob(struct cli *c, const struct opts *o,
 /* ---- resolving the source ---- */
 
 /* Explain why `word` is not a source, and recognise common mix-ups. */
-static void explain_word(const char *word, struct errmsg *em)
+static void explain_word(const struct cli *c, const char *word,
+                         struct errmsg *em)
 {
     size_t len = strlen(word);
 
@@ -788,18 +805,21 @@ static void explain_word(const char *word, struct errmsg *em)
     else if (len >= 40 && strspn(word, "0123456789abcdefABCDEF") == len)
         err_set(em, "a hash has %d digits, but this one has %zu",
                 HASH_TEXT_SIZE - 1, len);
+    else if (api_hint_lacks_cluster(c))
+        err_set(em, "this node has no file with this name, and is not in a "
+                    "cluster\n" RESOLVE_SHARE_OR_JOIN);
     else if (len >= 8 && strspn(word, "0123456789abcdefABCDEF") == len)
-        err_set(
-            em,
-            "neither this node nor a connected node has a file with this name\n"
-            "A short hash works only on a node that has the file. Use the "
-            "name, or the "
-            "complete hash from `firn ls -q` on that node.");
+        err_set(em,
+                "neither this node nor a connected member has a file with this "
+                "name\n"
+                "A short hash works only on a node that has the file. Use the "
+                "name, or the "
+                "complete hash from `firn ls -q` on that node.");
     else
-        err_set(
-            em,
-            "neither this node nor a connected node has a file with this name\n"
-            "To get it from another node, run `firn send` on that node.");
+        err_set(em,
+                "neither this node nor a connected member has a file with this "
+                "name\n"
+                "To get it from another node, run `firn send` on that node.");
 }
 
 static json_t *ticket_peers(const struct ticket *t)
@@ -853,7 +873,7 @@ static enum err find_image(struct cli *c, const char *word,
     if (e == ERR_OK)
         e = image_source(c, &ref, out, em);
     if (e == ERR_INVALID || (e == ERR_NOT_FOUND && hint_is_no_image(c, &ref))) {
-        explain_word(word, em);
+        explain_word(c, word, em);
         e = ERR_NOT_FOUND;
     }
     return e;
@@ -885,8 +905,7 @@ static enum err find_named(struct cli *c, const char *word, const char *owner,
     if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL)
         return find_image(c, word, out, em);
     if (e == ERR_NOT_FOUND) {
-        resolve_hint_offline(c);
-        explain_word(word, em);
+        explain_word(c, word, em);
         explain_path(c, word, em);
     }
     if (e != ERR_OK)
@@ -897,10 +916,8 @@ static enum err find_named(struct cli *c, const char *word, const char *owner,
              resolved.peers != NULL ? word : resolved.name);
     out->is_collection = resolved.is_collection;
     out->is_named = true;
-    out->is_foreign = resolved.is_foreign;
     out->is_stale = resolved.is_stale;
     out->peers = resolved.peers;
-    resolve_note_senders(c, word, &resolved);
     return ERR_OK;
 }
 
@@ -962,9 +979,7 @@ static enum err find_details(struct cli *c, struct get_source *src,
 
     if (e == ERR_OK) {
         json_decref(resolved.peers);
-        /* The hash fixes the content, but a non-member could choose any name. */
-        if (!resolved.is_foreign)
-            memcpy(src->name, resolved.name, sizeof src->name);
+        memcpy(src->name, resolved.name, sizeof src->name);
         /* A ticket for the list alone would not fetch the files. */
         if (resolved.is_collection)
             src->ticket = NULL;
@@ -1190,9 +1205,8 @@ const struct cmd get_commands[] = {
          "download, unless it fits only after them. Nothing beside that\n"
          "folder is deleted.\n"
          "\n"
-         "If this node is not in a cluster, any node on the local network can\n"
-         "offer a file under the requested name. The command then reports\n"
-         "which node offered the file, and writes only to ./NAME.\n"
+         "A name is found only on this node and in its cluster. From any\n"
+         "other node, you can download only what that node has shared.\n"
          "\n"
          "If the node has an older version of a large file, under the same\n"
          "name or at the same path of a folder, it downloads only the changed\n"

@@ -22,14 +22,13 @@ struct get_source {
     struct node_addr sender; /* the node in the ticket, or zeroed */
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
-    bool is_image;   /* a named source that is an image */
-    bool is_named;   /* given by tag, name or hash prefix */
-    bool is_foreign; /* a non-member resolved the name */
-    bool is_stale;   /* as in struct resolved */
-    bool has_label;  /* the ticket has a name, and possibly `bytes` */
-    uint64_t bytes;  /* total size claimed by the ticket; 0: unknown */
-    char name[256];  /* of a single file, "" if none is known */
-    json_t *peers;   /* peers that have the content, or NULL */
+    bool is_image;  /* a named source that is an image */
+    bool is_named;  /* given by tag, name or hash prefix */
+    bool is_stale;  /* as in struct resolved */
+    bool has_label; /* the ticket has a name, and possibly `bytes` */
+    uint64_t bytes; /* total size claimed by the ticket; 0: unknown */
+    char name[256]; /* of a single file, "" if none is known */
+    json_t *peers;  /* peers that have the content, or NULL */
     char base[HASH_TEXT_SIZE]; /* hash of --base, or "" */
     uint64_t disk_bytes;       /* of an image: the virtual size */
     bool needs_conversion;     /* of an image: the file differs from its disk */

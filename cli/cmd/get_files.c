@@ -850,7 +850,7 @@ static enum err use_local_files(struct get_job *g, const char *label,
                                         .fetch = fetch_from_base,
                                         .arg = g};
 
-    if (g->src->is_foreign || g->src->base[0] != '\0')
+    if (g->src->base[0] != '\0')
         return ERR_OK;
     return bases_use(g->c, &config, em);
 }
@@ -1140,45 +1140,6 @@ static enum err check_left_out(const struct get_job *g, struct errmsg *em)
 
 /* ---- writing a collection ---- */
 
-/* Returns whether every entry is `name` or lies inside the folder `name`. A
- * symbolic link with that name does not count, because it could point to any
- * file beside it. */
-static bool is_only_top(const struct file_list *l, const char *name)
-{
-    size_t len = strlen(name);
-
-    for (size_t i = 0; i < l->len; i++) {
-        const struct manifest_entry *entry = &l->entries[i];
-
-        if (manifest_top(&entry->path).len != len ||
-            memcmp(entry->path.ptr, name, len) != 0 ||
-            (entry->kind == MANIFEST_LINK && entry->path.len == len))
-            return false;
-    }
-    return true;
-}
-
-/* A non-member must not choose names in the current directory or make files
- * writable for others. If the files need a folder of their own, its name is
- * stored in `name`. */
-static void confine_foreign(const struct get_job *g, const char *to,
-                            char name[static MANIFEST_PART_MAX + 1],
-                            struct tree_config *config)
-{
-    config->mode_mask = umask(0);
-    umask(config->mode_mask);
-    config->keeps_times = true;
-    if (to != NULL)
-        return;
-    choose_name(g->src, name);
-    config->confines_links = is_only_top(&g->list, name);
-    if (config->confines_links)
-        return;
-    config->target = name;
-    cli_note(g->c, "%s is a folder; its files go into ./%s/.", g->src->name,
-             name);
-}
-
 static enum err check_wanted(struct get_job *g, struct errmsg *em)
 {
     enum err e = find_wanted(g);
@@ -1324,12 +1285,8 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
                                  .recall = recall_file,
                                  .written = note_written,
                                  .arg = g};
-    char name[MANIFEST_PART_MAX + 1];
-    enum err e;
+    enum err e = update_target(g, &config, em);
 
-    if (g->src->is_foreign)
-        confine_foreign(g, to, name, &config);
-    e = update_target(g, &config, em);
     print_notes(g);
     if (e == ERR_OK && g->c->json)
         e = print_counts_json(g);
@@ -1390,13 +1347,6 @@ enum err get_files(struct cli *c, const struct opts *o,
                         .lock = PTHREAD_MUTEX_INITIALIZER};
     enum err e;
 
-    if (src->is_foreign && opts_has(o, "delete")) {
-        err_set(em, "without a cluster, any node on the network can offer this "
-                    "name, so --delete "
-                    "is refused\nUse --force, which deletes nothing, or the "
-                    "ticket that `firn send` prints.");
-        return ERR_INVALID;
-    }
     /* The target may have a newer version, whose files no online member has. */
     if (src->is_stale && opts_has(o, "delete")) {
         err_set(em, "this version may be outdated, so --delete is refused\n"

@@ -221,18 +221,10 @@ static void put_quality(const struct peer_view *p)
     }
 }
 
-static bool lacks_cluster(struct cli *c)
-{
-    json_auto_t *node = api_hint(c, "/api/v1/node");
-
-    return strcmp(api_str(json_object_get(node, "cluster"), "state"), "none") ==
-           0;
-}
-
 /* Prints whether the peer is a member, and so has the shared documents. Scripts rely on those two values. */
 static void put_cluster(struct cli *c, const json_t *v)
 {
-    if (term_is_tty(stdout) && lacks_cluster(c))
+    if (term_is_tty(stdout) && api_hint_lacks_cluster(c))
         put("cluster", "this node is not in a cluster");
     else
         put("cluster", api_flag(v, "member")

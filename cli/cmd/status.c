@@ -433,8 +433,7 @@ static void print_cluster(const json_t *cluster)
         fputs("cluster    not joined: ", stdout);
         term_line(stdout, api_str(join, "reason"));
     } else if (strcmp(state, "none") == 0) {
-        puts("cluster    none: any node on the local network shares the "
-             "documents (`firn cluster new` creates a cluster)");
+        puts("cluster    none (`firn cluster new` creates a cluster)");
     } else if (strcmp(state, "removed") == 0) {
         puts("cluster    this node was removed from the cluster");
     } else if (strcmp(state, "member") == 0) {

@@ -195,9 +195,7 @@ static const struct source_failure {
     {ERR_UNREACHABLE, offline_text},
     {ERR_TIMEOUT, offline_text},
     {ERR_NOT_FOUND,
-     "does not have this file, or does not share it with this node.\n"
-     "A ticket stops working when its share expires or is revoked. Ask the "
-     "sender for a new one."},
+     "does not have this file, or does not share it with this node."},
     {ERR_MISMATCH, "sent data that does not match the hash of this file."},
     {ERR_AUTH,
      "is no longer at its address; a different node responded there."},
@@ -245,6 +243,8 @@ static bool explain_sources(struct cli *c, const struct transfer_view *t,
     if (*name == '\0')
         snprintf(name, sizeof name, "The node %.10s", id);
     err_set(em, "%s %s", name, text);
+    if (strcmp(t->error_code, err_name(ERR_NOT_FOUND)) == 0)
+        err_append(em, "\n%s", problem_advice("peer_denied"));
     problem_add_details(em, t->error);
     return true;
 }

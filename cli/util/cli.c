@@ -63,10 +63,23 @@ void cli_note_relay(const struct cli *c, const char *what, const char *url)
                  (int)strcspn(url, " \n"), url);
 }
 
+static void note_open_share(const struct cli *c, const char *expires,
+                            const char *id)
+{
+    char end[32] = "you revoke the share";
+
+    if (strlen(expires) >= sizeof "2026-01-31T12:00")
+        snprintf(end, sizeof end, "%.10s %.5s UTC", expires, expires + 11);
+    cli_note(c,
+             "Anyone with the ticket can download until %s.\n"
+             "To revoke the share, run this on the node that made it:\n"
+             "  firn shares --revoke %.12s",
+             end, id);
+}
+
 void cli_note_share(const struct cli *c, const json_t *response, const char *id)
 {
     const char *readers = api_str(response, "readers");
-    const char *expires = api_str(response, "expires");
 
     if (strcmp(readers, "anyone") == 0)
         cli_note(
@@ -74,13 +87,8 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
             "Anyone with the ticket can download, without a time limit: this "
             "node is\n"
             "open to all nodes. To restrict access, see `firn help access`.");
-    else if (strcmp(readers, "ticket") == 0 &&
-             strlen(expires) >= sizeof "2026-01-31T12:00")
-        cli_note(c,
-                 "Anyone with the ticket can download until %.10s %.5s UTC.\n"
-                 "To revoke the share, run this on the node that made it:\n"
-                 "  firn shares --revoke %.12s",
-                 expires, expires + 11, id);
+    else if (strcmp(readers, "ticket") == 0)
+        note_open_share(c, api_str(response, "expires"), id);
     else if (*readers != '\0')
         cli_note(c,
                  "This ticket grants no access: only %s can download with it.\n"

@@ -162,7 +162,7 @@ static bool needs_time(const struct tree_writer *w, size_t i,
 {
     const struct manifest_time *mtime = &w->config.entries[i].mtime;
 
-    return (w->config.force || !w->config.keeps_times) && mtime->is_known &&
+    return mtime->is_known &&
            (st->st_mtim.tv_sec != mtime->s || st->st_mtim.tv_nsec != mtime->ns);
 }
 
@@ -408,8 +408,7 @@ static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
         return judge_errno(w, i, em);
     if (w->replaces[i])
         set_mode(fd, mode & ~w->config.mode_mask);
-    if (w->replaces[i] || !w->config.keeps_times)
-        set_time(fd, NULL, 0, &w->config.entries[i].mtime);
+    set_time(fd, NULL, 0, &w->config.entries[i].mtime);
     close(fd);
     return ERR_OK;
 }
@@ -994,19 +993,14 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
 static const char *find_link_fault(const struct tree_writer *w,
                                    const struct manifest_entry *entry)
 {
-    const uint8_t *slash = memchr(entry->path.ptr, '/', entry->path.len);
-    struct manifest_entry link = *entry;
+    const struct slice *target = &entry->target;
 
     /* Any other fault concerns the place to which the link leads. */
-    if (w->config.allows_outside_links && link.target.len > 0 &&
-        link.target.len <= MANIFEST_PATH_MAX &&
-        memchr(link.target.ptr, '\0', link.target.len) == NULL)
+    if (w->config.allows_outside_links && target->len > 0 &&
+        target->len <= MANIFEST_PATH_MAX &&
+        memchr(target->ptr, '\0', target->len) == NULL)
         return NULL;
-    if (w->config.confines_links && slash != NULL) {
-        link.path.ptr = slash + 1;
-        link.path.len -= (size_t)(link.path.ptr - entry->path.ptr);
-    }
-    return manifest_link_fault(&link);
+    return manifest_link_fault(entry);
 }
 
 static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)

@@ -46,11 +46,8 @@ struct tree_config {
     bool force;
     bool
         keeps_modes; /* the sender stored none, so existing files keep theirs */
-    /* Restrictions for a manifest from an untrusted sender: */
-    unsigned
-        mode_mask;    /* permission bits that no entry gets, as with umask(2) */
-    bool keeps_times; /* existing entries keep their time, unless `force` */
-    bool confines_links; /* a link may not leave the top folder that holds it */
+    /* Permission bits that no entry gets, as with umask(2). */
+    unsigned mode_mask;
     /* Create links with any valid target. They are still never followed. */
     bool allows_outside_links;
     /* Only compare, and change nothing. tree_writer_open() then also compares the links, and

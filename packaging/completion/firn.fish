@@ -506,7 +506,7 @@ complete -c firn -n '__firn_at cluster ' -a recover -d 'recover after a restore,
 complete -c firn -n '__firn_in cluster recover' -l yes -s y -d 'do not ask for confirmation'
 complete -c firn -n '__firn_in cluster recover' -l force -d 'discard newer keys that cannot be used'
 complete -c firn -n '__firn_at cluster ' -a leave -d 'leave the cluster'
-complete -c firn -n '__firn_in cluster leave' -l stay-closed -d 'do not open the files to the local network'
+complete -c firn -n '__firn_in cluster leave' -l stay-closed -d 'replace the access rule "anyone" with "members"'
 complete -c firn -n '__firn_in cluster leave' -l yes -s y -d 'do not ask for confirmation'
 complete -c firn -n '__firn_at ' -a access -d 'show or set which nodes may read, and revoke shares'
 complete -c firn -n '__firn_in access' -l withdraw -x -d 'revoke the share of this file or document'

@@ -319,8 +319,7 @@ static enum err run_silently(struct get_source *src, const struct opts *o)
     return e;
 }
 
-/* Letters besides those of the table: x, a non-member has resolved the name; s, the revision is
- * a single file. */
+/* One letter is not in the table: s, the revision is a single file. */
 static void run_command(char command, const char *letters)
 {
     static const char *const options[][2] = {
@@ -328,10 +327,8 @@ static void run_command(char command, const char *letters)
         {"gc", "--checksum"}, {"wf", "--force"},  {"wi", "--in-place"},
         {"wl", "--links"}};
     static int revision;
-    struct get_source src = {.is_collection = true,
-                             .is_named = true,
-                             .is_foreign = strchr(letters, 'x') != NULL,
-                             .name = TARGET};
+    struct get_source src = {
+        .is_collection = true, .is_named = true, .name = TARGET};
     const char *argv[8] = {"--once", "name", TARGET};
     int argc = command == 'w' ? 3 : 0;
     struct stat st;
@@ -339,7 +336,7 @@ static void run_command(char command, const char *letters)
     struct hash h;
     enum err e;
 
-    if (command == 'g' && !src.is_foreign)
+    if (command == 'g')
         argv[argc++] = "--output=" TARGET;
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i][0][0] == command &&
@@ -360,8 +357,7 @@ static void run_command(char command, const char *letters)
     /* The next command would take the destination of a link for its target. */
     if (lstat(TARGET, &st) == 0) {
         REQUIRE(!S_ISLNK(st.st_mode));
-        if (e == ERR_OK && S_ISDIR(st.st_mode) && !src.is_foreign &&
-            !opts_has(o, "dry-run"))
+        if (e == ERR_OK && S_ISDIR(st.st_mode) && !opts_has(o, "dry-run"))
             check_written();
     }
     json_array_clear(node.items);

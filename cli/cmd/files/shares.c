@@ -32,12 +32,15 @@ static void put_number(struct table *t, const json_t *share, const char *key,
         table_cell(t, unknown);
 }
 
-/* "in 6 d 23 h", "in 3 h 5 min" or "in 12 min" */
+/* "in 6 d 23 h", "in 3 h 5 min", "in 12 min" or "never" */
 static void put_expiry(struct table *t, const json_t *share)
 {
     uint64_t at_ms = 0, now_ms = clock_wall_ms(), min;
 
-    (void)when_parse(api_str(share, "expires"), &at_ms);
+    if (!when_parse(api_str(share, "expires"), &at_ms)) {
+        table_cell(t, "never");
+        return;
+    }
     min = at_ms > now_ms ? (at_ms - now_ms + 59999) / 60000 : 0;
     if (min >= 1440)
         table_cellf(t, "in %" PRIu64 " d %" PRIu64 " h", min / 1440,
@@ -103,7 +106,7 @@ static enum err cmd_shares_ls(struct cli *c, const struct opts *o,
     for (size_t i = 0; c->quiet && !c->json && i < json_array_size(shares); i++)
         term_line(stdout, api_str(json_array_get(shares, i), "id"));
     if (e == ERR_OK && json_array_size(shares) == 0 && term_is_tty(stdout))
-        cli_note(c, "This node has no shares. In a cluster, `firn send` and "
+        cli_note(c, "This node has no shares. `firn send` and "
                     "`firn ticket` create one.");
     return e;
 }
@@ -206,7 +209,8 @@ const struct cmd shares_commands[] = {
          "\n"
          "In a pipe, the tab-separated fields are id, kind, size in bytes, "
          "time\n"
-         "of expiry, downloads and name. Unknown values are empty.",
+         "of expiry, downloads and name. Unknown values are empty, and so is\n"
+         "the time for a share that lasts until it is revoked.",
      .options = shares_options,
      .exec = cmd_shares},
     {0},

@@ -423,8 +423,6 @@ static enum err find_blob(struct cli *c, const struct opts *o,
         err_set(em, "%s is a folder; an image is one file", w->file);
         e = ERR_INVALID;
     }
-    if (e == ERR_OK)
-        resolve_note_senders(c, w->file, &w->resolved);
     return e;
 }
 

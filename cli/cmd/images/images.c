@@ -262,8 +262,12 @@ static enum err explain_missing(struct cli *c, const struct image_ref *ref,
     else if (e == ERR_OK)
         err_set(em,
                 "there is no image \"%s\"\n"
-                "`firn images ls` lists all images.",
-                ref->name);
+                "`firn images ls` lists all images.%s",
+                ref->name,
+                api_hint_lacks_cluster(c)
+                    ? "\nTo use the images of other nodes, form a cluster with "
+                      "`firn cluster new`."
+                    : "");
     return e != ERR_OK ? e : ERR_NOT_FOUND;
 }
 

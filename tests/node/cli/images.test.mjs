@@ -196,7 +196,7 @@ test('tags and files with a colon are found before images', async () => {
   await here.succeed(['get', 'alpine:3.9', '-o', 'image']);
   assert.ok(readFileSync(join(cwd, 'image')).equals(readFileSync(join(cwd, 'raw.img'))));
   const plain = await here.fails(['get', 'alpine'], code.notFound,
-    /neither this node nor a connected node has a file with this name/);
+    /neither this node nor a connected member has a file with this name/);
   for (const word of ['nowhere:1', 'http://a/b'])
     assert.equal((await here.cli(['get', word])).err, plain.err.replace('alpine', word));
 });

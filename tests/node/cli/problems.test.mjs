@@ -263,7 +263,7 @@ test('get reports an interruption, a revoked share and an offline sender', async
 
   await grove.quiet('access', '--withdraw', hash);
   await atlas.fails(['get', ticket], code.notFound,
-    /does not have this file, or does not share it.*\n.*expires or is revoked/);
+    /does not have this file, or does not share it.*\n.*`firn send`.*\n.*expires or is revoked/);
 
   const birch = await startNode(t, { name: 'birch' });
   await admit(grove, birch);

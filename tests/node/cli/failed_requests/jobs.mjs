@@ -297,7 +297,6 @@ export const JOBS = [
   job('cluster recover --yes', [cluster], { exit: code.failed }),
   job('cluster recover --yes', [lostVoter], { when: 'after the loss of the voter', awaits: /recoveries/ }),
   job('cluster leave', [cluster]),
-  job('cluster leave', [cluster], declined),
   job('cluster leave --stay-closed', [cluster]),
   job('cluster leave --stay-closed', [member, versions(1)], { ...declined, when: 'an image has no other replica' }),
 
