@@ -283,7 +283,7 @@ test('documents are created, joined, shared, removed', { skip: missing }, async 
   await press(page, 'Copy read ticket');
   await until('the ticket is copied', async () => (await clipboard()).startsWith('docread'));
   await press(page, 'Copy write ticket…');
-  await page.locator('dialog').getByText('cannot be revoked').waitFor();
+  await page.locator('dialog').getByText('cannot be changed').waitFor();
   await press(page.locator('dialog'), 'Copy the ticket');
   await until('the ticket is copied', async () => (await clipboard()).startsWith('docwrite'));
 

@@ -42,10 +42,11 @@ test('sizes and rates have three digits and round down', () => {
   assert.equal(rate(125_000_000, true), '1.00 Gbit/s');
 });
 
-test('a ticket whose writes are ignored says so', () => {
-  const issued = { ticket: 'doc', readers: 'anyone' };
-  assert.doesNotMatch(shareText(issued), /writes/);
-  assert.match(shareText({ ...issued, writes_ignored: true }), /writes of a non-member will not arrive/);
+test('a share says when it ends, and where to revoke it', () => {
+  const issued = { ticket: 'doc', readers: 'ticket', expires: null };
+  assert.match(shareText(issued), /until the share is revoked\. You can revoke the share under Access\.$/);
+  assert.match(shareText({ ...issued, expires: '2026-11-15T12:00:00Z' }), /until 1\d Nov 2026.*under Access\.$/);
+  assert.match(shareText({ ...issued, readers: 'members' }), /^This ticket grants no access/);
 });
 
 test('a part never reads as the whole', () => {

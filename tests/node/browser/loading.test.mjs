@@ -131,7 +131,7 @@ test('pages that are loading', { skip: missing }, async (t) => {
 
   await t.test('two nodes without a cluster', async (tt) => {
     await atlas.quiet('connect', birch.peer);
-    await untilLinked(atlas, birch);
+    await until('the map has the link', async () => (await atlas.topology()).links.length > 0);
     for (const address of ['', 'nodes']) await check(tt, address);
   });
 

@@ -49,7 +49,7 @@ test('the errors of a real node', { skip: missing }, async (t) => {
 
   await t.test('a download exceeds the quota', async () => {
     const { hash } = await birch.addBytes(randomBytes(1.5 * MIB));
-    const { id } = await atlas.startTransfer({ hash, peers: [birch.peer] });
+    const { id } = await atlas.startTransfer({ ticket: await birch.ticket(hash) });
     const failed = await until('the transfer has failed', async () => {
       const transfer = await atlas.api('GET', `/transfers/${id}`);
       return transfer.state === 'failed' && transfer;

@@ -47,9 +47,13 @@ test('three nodes without a cluster', { skip: missing }, async (t) => {
 
   await t.test('the command of the last step moves the file, which the map then counts', async () => {
     await page.locator('input[type=file]:not([webkitdirectory])').first().setInputFiles({ name: 'my disk.raw', mimeType: 'text/plain', buffer: content });
-    await shows(steps.locator('code'), "firn get 'my disk.raw'");
+    await press(steps, 'Share…');
+    const dialog = page.getByRole('dialog');
+    await press(dialog, 'Create share');
+    const [, ...args] = (await dialog.locator('.command code').innerText()).split(' ');
+    await press(dialog, 'Close');
     const cwd = tempDir(t);
-    await birch.output(['get', 'my disk.raw'], { cwd });
+    await birch.output(args, { cwd });
     assert.ok(readFileSync(join(cwd, 'my disk.raw')).equals(content));
     await shows(page.locator('.map-labels'), /sent 3\.\d\d MiB/);
     await shows(card(birch), '3.00 MiB stored');

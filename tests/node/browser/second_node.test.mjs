@@ -15,8 +15,8 @@ const INTERNAL = /image-rollout:|image-lease:|\b(image|pinned):web|config:nginx/
 test('the second node', { skip: missing }, async (t) => {
   const [atlas, birch, host] = await startNodes(t, ['atlas', 'birch', 'host']);
   const { folderOf, put } = configHelpers(t);
-  const dir = folderOf({ 'photos/1.jpg': '1', 'photos/2.jpg': '2', 'motd.txt': 'hello', 'my notes': 'notes', 'lan.txt': 'lan' });
-  for (const name of ['photos', 'motd.txt', 'my notes', 'lan.txt']) await atlas.quiet('add', join(dir, name));
+  const dir = folderOf({ 'photos/1.jpg': '1', 'photos/2.jpg': '2', 'motd.txt': 'hello', 'my notes': 'notes' });
+  for (const name of ['photos', 'motd.txt', 'my notes']) await atlas.quiet('add', join(dir, name));
 
   const context = await openContext(t, await openBrowser(t));
   const page = await openPage(context, birch.url('/#/api'));
@@ -34,16 +34,29 @@ test('the second node', { skip: missing }, async (t) => {
   const capture = (name) => process.env.SCREENSHOTS &&
     page.screenshot({ path: join(process.env.SCREENSHOTS, `second-${name}.png`), fullPage: true });
 
-  await t.test('without a cluster, a complete name finds the file of a neighbour', async () => {
+  await t.test('without a cluster, a refusal says to share the file or to form a cluster', async () => {
     await birch.connect(atlas.peer);
-    await untilLinked(birch, atlas);
+    await goTo(page, 'Transfers');
+    await fetchByName('motd.txt');
+    await shows('.form-error', /is not in a cluster.*Share the file.*form a cluster/s);
+    await fetchByName((await atlas.api('GET', '/files?q=motd')).items[0].hash);
+    await shows('main', /or shares it with this node.*Ask the sender to share the file, or form a cluster/s);
+    await capture('refused');
     await goTo(page, 'Files');
-    await page.getByLabel('Filter by name').fill('lan.txt');
-    await shows('.offers', /lan\.txt.*atlas.*any neighbour can offer any content/s);
-    await capture('neighbour');
-    await press(offers, 'Fetch lan.txt');
-    await shows('.blob', 'lan.txt');
-    assert.match((await birch.terminal(['peer', 'atlas'])).screen, /cluster +this node is not in a cluster/);
+    await page.getByRole('heading', { name: 'Files', exact: true }).waitFor();
+    assert.equal(await offers.count(), 0);
+  });
+
+  await t.test('without a cluster, only a new document can be shared, until it is revoked', async () => {
+    const whyNot = (name) => page.getByRole('button', { name }).getAttribute('aria-description');
+    await open(birch, `docs/${(await birch.api('GET', '/docs/metadata')).id}`);
+    for (const name of ['Copy read ticket', 'Copy write ticket…']) assert.match(await whyNot(name), /stays on this node/);
+    await birch.quiet('docs', 'new', 'notes');
+    await birch.quiet('docs', 'share', 'notes');
+    await open(birch, 'access/shares');
+    await shows('main', /No other node can read.*this node is not in a cluster/s);
+    await shows('tr', /notes.*never.*Revoke/s);
+    await capture('shares');
   });
 
   await formCluster([birch, atlas]);

@@ -50,8 +50,8 @@ async function shareToWrite(doc) {
     title: 'Share with write access?',
     confirm: 'Copy the ticket',
     body: html`<${AboutDoc} doc=${doc} />
-      <p>Anyone with this ticket can write to the document. The access is permanent:
-        the ticket cannot be revoked.</p>`,
+      <p>Anyone with this ticket can write to the document. Revoking the share stops its syncs with
+        this node, but the ticket contains the document’s secret, which cannot be changed.</p>`,
   });
   if (sure) await copyTicket(doc, 'write');
 }
@@ -81,10 +81,18 @@ async function removeDoc(doc) {
 export const whyReadOnly = (doc) => (doc?.shared && whyNotOnConsumer()) ||
   (doc?.capability === 'read' ? 'This node joined the document with a read ticket.' : '');
 
+/** @type {(doc: Rest.Doc, mode: Rest.DocCapability) => string} */
+function whyNotShareable(doc, mode) {
+  if (doc.shareable === 'write' || doc.shareable === mode) return '';
+  if (!doc.shareable) return 'This document stays on this node. Create a new document, and share that one.';
+  return whyReadOnly(doc) || 'Only the members of its cluster may write this document.';
+}
+
 /** @type {(doc: Rest.Doc) => MenuItem[]} */
 const mainActions = (doc) => [
-  { label: 'Copy read ticket', scope: 'docs:write', run: () => shareToRead(doc) },
-  { label: 'Copy write ticket…', why: whyNot('docs:write', true) || whyReadOnly(doc),
+  { label: 'Copy read ticket', why: whyNot('docs:write') || whyNotShareable(doc, 'read'),
+    run: () => shareToRead(doc) },
+  { label: 'Copy write ticket…', why: whyNot('docs:write', true) || whyNotShareable(doc, 'write'),
     run: () => shareToWrite(doc) },
   { label: 'Remove…', danger: true, scope: 'docs:write', run: () => removeDoc(doc),
     why: doc.shared ? 'A document of the cluster cannot be removed.' : '' },

@@ -5,11 +5,24 @@ import { quote } from '../lib/curl.js';
 import { count, visible } from '../lib/format.js';
 import { hasMoved } from '../lib/happened.js';
 import { ownName } from '../lib/names.js';
+import { machines } from '../state/nodes.js';
 import { hrefOf, remembered } from '../state/page.js';
 import { nodes } from '../state/topology.js';
 import { transfers, uploadsTo } from '../state/transfers.js';
 import { Button, Command, Icon } from './controls.js';
+import { shareFile } from './files/file_share.js';
 import { Card } from './page.js';
+
+/** Only a member finds the file by its name. @param {{ file: Rest.File }} props */
+function HowToFetch({ file }) {
+  if ((machines.value?.length ?? 0) < 2) return html`
+    <p>Share the file to get a command for the other node.</p>
+    <${Button} kind="small" icon="share" scope="blobs:write" doing="Sharing" onClick=${() => shareFile(file)}>Share…<//>`;
+  const name = ownName(file);
+  // A name that the page must escape, or that looks like an option, would not work as printed.
+  const word = name && name === visible(name) && name[0] !== '-' ? name : file.hash;
+  return html`Enter it under Transfers on that node’s dashboard, or run there:<${Command} text=${`firn get ${quote(word)}`} />`;
+}
 
 /**
  * The browser remembers the end for each node, because a node forgets its uploads when it restarts.
@@ -25,15 +38,11 @@ export function FirstSteps({ nodeId, files, images }) {
 
   const others = nodes.value.filter((it) => /connected|reachable/.test(it.data.state)).length;
   const file = files.find((it) => it.state === 'complete');
-  const name = file && ownName(file);
-  // A name that the page must escape, or that looks like an option, would not work as printed.
-  const word = file && (name && name === visible(name) && name[0] !== '-' ? name : file.hash);
   const steps = [
     { title: 'Find another node', href: hrefOf('nodes'), isDone: others > 0,
       text: others ? `This node has found ${count(others, 'other node')}.` : 'Start firnd on a second machine.' },
     { title: 'Add a file', href: hrefOf('files'), isDone: Boolean(file), text: !file && 'Drop a file or a folder on this page.' },
-    { title: 'Fetch it on another node', text: word && others > 0 &&
-      html`Enter it under Transfers on that node’s dashboard, or run there:<${Command} text=${`firn get ${quote(word)}`} />` },
+    { title: 'Fetch it on another node', text: file && others > 0 && html`<${HowToFetch} file=${file} />` },
   ];
   return html`
     <${Card} title="Get started" actions=${html`<${Button} kind="small bare" icon="close" aria-label="Close Get started" onClick=${close} />`}>

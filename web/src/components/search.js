@@ -7,7 +7,7 @@ import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
 import { holdsText, isEmptyFormer, titleOf } from '../lib/names.js';
 import { setFilter } from '../state/blobs.js';
-import { node } from '../state/node.js';
+import { isInCluster, node } from '../state/node.js';
 import { findOffers, mayListOthers } from '../state/offers.js';
 import { hrefOf } from '../state/page.js';
 import { elementsOf, withText } from './controls.js';
@@ -174,7 +174,7 @@ export function Search() {
               <span class="muted">${hit.kind}</span></a></li>`)}
           ${!found.isComplete ? html`<li class="muted">Some lists could not be searched.</li>`
             : !hits.length && html`<li class="muted">No matches.</li>`}
-          ${!hits.length && !mayListOthers() && html`
+          ${!hits.length && isInCluster() && !mayListOthers() && html`
             <li class="muted">To find a file of another node, enter its complete name.</li>`}
           ${hits.filter((hit) => /^F\w+$/.test(hit.kind)).length >= mostHits && html`
             <li><a href=${hrefOf('files')} onClick=${() => follow({ filter: text.trim() })}>All matching files…</a></li>`}

@@ -5,7 +5,7 @@ import {
   ago, count, duration, exact, percent, rate, shortHash, size, visible,
 } from '../lib/format.js';
 import { limitRate, parseSpeed, speedHint, speedText } from '../lib/limits.js';
-import { withUnits } from '../lib/problems.js';
+import { shareOrJoin, withUnits } from '../lib/problems.js';
 import { holdOf, titleOf } from '../lib/names.js';
 import { doneOf, filesText, percentDone, totalOf } from '../lib/progress.js';
 import { reasonOf } from '../lib/failures.js';
@@ -397,7 +397,8 @@ function TransferRows({ transfer: t }) {
       </tr>
       ${t.bottleneck && html`<tr class="trouble"><td colspan="6"><${Cause} t=${t} /></td></tr>`}
       ${t.error && html`<tr class="trouble"><td colspan="6">
-        <span class="transfer-error">${isOpen || t.import ? withNames(withUnits(t.error.detail)) : reasonOf(t)}</span></td></tr>`}
+        <span class="transfer-error">${isOpen || t.import ? withNames(withUnits(t.error.detail)) : reasonOf(t)}</span>
+        ${!t.import && t.error.code === 'not_found' && html`<p class="hint">${shareOrJoin}</p>`}</td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
     </tbody>`;
 }

@@ -4,7 +4,7 @@ import { withUnits } from './problems.js';
 
 /** @type {Record<string, string>} by the code of a failure */
 const reasons = {
-  not_found: 'no node has the file', timeout: 'no node with the file responded',
+  not_found: 'no node has the file, or shares it with this node', timeout: 'no node with the file responded',
   unreachable: 'no node with the file is reachable', no_space: 'the disk or store.quota is full',
   mismatch: 'the received data was corrupt',
 };

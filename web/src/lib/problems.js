@@ -4,6 +4,7 @@ import { exactDuration, size, trimmed } from './format.js';
 
 const checkDisk = 'Check the node’s disk and log.';
 const checkNode = 'Check that the node is running and reachable.';
+export const shareOrJoin = 'Ask the sender to share the file, or form a cluster with that node.';
 const checkSources = 'Check that a node with this data is online.';
 const retry = 'Try again in a moment.';
 
@@ -17,7 +18,9 @@ const advice = {
   config_unreplicated: 'No other node has its content yet. Keep this node running until one does.',
   database_damaged: checkDisk,
   doc_clock: 'Run “firn doctor” to check the clocks.',
+  doc_not_shareable: 'Create a new document and share that one, or form a cluster with the other node.',
   doc_read_only: 'Join it again with a write ticket.',
+  doc_sync_refused: 'Share the document on one node and join it on the other, or form a cluster.',
   doc_value_missing: checkSources,
   fetch_failed: checkSources,
   fetch_timeout: checkSources,
@@ -35,7 +38,7 @@ const advice = {
   p2p_disabled: 'Set p2p.enabled=true and restart the node.',
   p2p_stopped: 'Start it under “This node”.',
   peer_banned: 'Unban it under Nodes.',
-  peer_denied: 'Change the access rule of the node that has the file.',
+  peer_denied: shareOrJoin,
   peer_timeout: checkNode,
   peer_unreachable: checkNode,
   rollout_failed: 'Read the reason of each target.',
@@ -60,7 +63,7 @@ export const withUnits = (text) => text
   .replace(/(?<=[ (]\d+)[KMGT]iB(?=\.?(?:$|[ ),;]))/g, ' $&');
 
 /** Codes whose title alone is too general: the user needs `detail` to correct the input. */
-const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout)_refused|p2p_cannot_start)$/;
+const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout|doc_sync)_refused|p2p_cannot_start)$/;
 
 /**
  * `message` states what failed, `hint` what to do, and `details` is the technical cause.

@@ -2,8 +2,7 @@
 
 /**
  * A ticket as the node issues it.
- * @typedef {{ ticket: string, readers: Rest.ShareReaders, expires: string | null,
- *   writes_ignored?: boolean }} Share
+ * @typedef {{ ticket: string, readers: Rest.ShareReaders, expires: string | null }} Share
  */
 
 /** @type {(time: string) => string} */
@@ -12,14 +11,14 @@ export const timeText = (time) =>
 
 /** @type {(share: Share) => string} */
 export function readersText({ readers, expires }) {
-  if (expires) return `Anyone with the ticket can download until ${timeText(expires)}.`;
+  if (readers === 'ticket')
+    return `Anyone with the ticket can download until ${expires ? timeText(expires) : 'the share is revoked'}.`;
   return readers === 'anyone'
     ? 'Anyone with the ticket can download, without a time limit: this node is open to all nodes. ' +
       'An admin can change that under Access.'
-    : 'Only cluster members can use this ticket, because your role cannot create shares.';
+    : 'This ticket grants no access, because your role cannot create shares.';
 }
 
 /** readersText(), plus where to revoke the share. @type {(share: Share) => string} */
 export const shareText = (share) =>
-  (share.writes_ignored ? 'The writes of a non-member will not arrive, because the document belongs to a cluster. ' : '') +
-  readersText(share) + (share.expires ? ' You can revoke the share under Access.' : '');
+  readersText(share) + (share.readers === 'ticket' ? ' You can revoke the share under Access.' : '');

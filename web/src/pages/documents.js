@@ -10,7 +10,7 @@ import {
   addDoc, docProblem, docs, docsProblem, forgetShownDoc, isDocsCut, listenToDoc, loadDoc,
   loadDocs, shownDoc, switchKey, watchDoc, watchDocs,
 } from '../state/documents.js';
-import { now } from '../state/node.js';
+import { isInCluster, now } from '../state/node.js';
 import { go, hrefOf, route, say } from '../state/page.js';
 import { watchPeers } from '../state/peers.js';
 import { ask, Badge, Button, Command, CopyButton, Field, Menu } from '../components/controls.js';
@@ -31,7 +31,7 @@ const isSystem = ({ shared, name, entries }) => (shared || formerName.test(name 
   !(/^(cluster-config|metadata)/.test(name ?? '') && (shared || entries > 0));
 
 /** @param {Rest.Doc} doc */
-const kindOf = (doc) => (isSystem(doc) ? 'System' : doc.shared ? 'On all nodes'
+const kindOf = (doc) => (isSystem(doc) ? 'System' : doc.shared ? (isInCluster() ? 'On all nodes' : 'This node only')
   : formerName.test(doc.name ?? '') ? 'From a former cluster'
     : doc.capability === 'read' ? 'Read only' : '');
 

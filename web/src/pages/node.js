@@ -131,11 +131,6 @@ const NotBound = ({ n }) => {
 };
 
 /** @param {{ n: Rest.Node }} props */
-const NoCluster = ({ n }) => n.cluster.state === 'none' && n.p2p_state === 'running' && html`
-  <p><span class="state warn">No cluster</span> Any node on the local network may write the
-    shared documents. <code>firn cluster new</code> creates a cluster.</p>`;
-
-/** @param {{ n: Rest.Node }} props */
 const NoPassword = ({ n }) => !n.http_protected && html`
   <p><span class="state warn">No password</span> Anyone who can open this page has full access.
     ${' '}<code>sudo firn passwd</code> sets a password.</p>`;
@@ -166,7 +161,6 @@ function HealthCard() {
       ${n.p2p.error && html`<p class="transfer-error">${withCode(n.p2p.error)}</p>`}
       <${Parts} />
       <${NotBound} n=${n} />
-      <${NoCluster} n=${n} />
       <${NoPassword} n=${n} />
     </section>`;
 }

@@ -85,3 +85,6 @@ export async function switchP2p(isOn) {
     healthChanged();
   }
 }
+
+/** False until the node has loaded. */
+export const isInCluster = () => node.value?.cluster.state === 'member' || node.value?.cluster.state === 'secret';

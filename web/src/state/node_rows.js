@@ -8,7 +8,7 @@ import { marksOf, newestOf } from '../lib/node_status.js';
 import { poll } from './loading.js';
 import { whyNotForAll } from './login.js';
 import { machines } from './nodes.js';
-import { node } from './node.js';
+import { isInCluster, node } from './node.js';
 import { idOn } from './page.js';
 import { isMissed, peers } from './peers.js';
 import { graph, picture } from './topology.js';
@@ -16,7 +16,6 @@ import { graph, picture } from './topology.js';
 /** @import { NodeData } from '../lib/graph.js' */
 
 export const clusterState = computed(() => node.value?.cluster.state);
-const isInCluster = () => clusterState.value === 'member' || clusterState.value === 'secret';
 
 // ---- drains -----------------------------------------------------------------
 

@@ -6,7 +6,7 @@ import { count, visible } from '../lib/format.js';
 import { isName } from '../lib/input.js';
 import { holdsText, ownName } from '../lib/names.js';
 import { mayLoad, whyNotForward } from './login.js';
-import { node } from './node.js';
+import { isInCluster, node } from './node.js';
 import { say } from './page.js';
 
 /**
@@ -92,6 +92,9 @@ export const requestFor = ({ hash, format, name, holders }) =>
 /** The request for the newest content of a name, as with `firn get NAME`. @param {string} name */
 export async function requestForName(name) {
   const { matches, newest, missing } = await call('GET', routes.resolve({ what: name, newest: 'true' }));
+  if (!matches.length && !isInCluster())
+    throw Object.assign(new Error(`This node has no file named “${visible(name)}”, and is not in a cluster.`), {
+      hint: 'Share the file on the node that has it, and enter the ticket. To find files by name, form a cluster under Nodes.' });
   if (!matches.length)
     throw Object.assign(new Error(`No online node offers a file named “${visible(name)}”.`), {
       hint: missing?.length ? `${count(missing.length, 'node')} did not respond.` : 'Enter the complete name, a ticket or a hash.' });

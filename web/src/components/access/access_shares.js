@@ -20,7 +20,7 @@ import { Card, Empty, Pending, Table } from '../page.js';
 
 /** The value, the option and the consequence of each rule. */
 const rules = [
-  ['members', 'Members of the cluster', 'Other nodes need a share.'],
+  ['members', 'Members of the cluster', 'Other nodes need a share. Without a cluster, every node does.'],
   ['anyone', 'Any node', 'Every node that knows the hash of a file can download it. Shares do not restrict this.'],
   ['list', 'Selected nodes', 'Members that are not selected stop syncing with this node.'],
   ['', 'As in the settings', 'The setting access.peers decides.'],
@@ -53,17 +53,16 @@ const changeRule = (peers) => ask({
 });
 
 async function readRule() {
-  const [{ peers, open_without_cluster: isOpen }, { state }] =
+  const [{ peers }, { state }] =
     await Promise.all([call('GET', routes.access()), call('GET', routes.ownCluster())]);
-  return { peers, isOpen, state };
+  return { peers, state };
 }
 
 /** @type {(rule: Awaited<ReturnType<typeof readRule>>) => string} */
-function readersOf({ peers, isOpen, state }) {
+function readersOf({ peers, state }) {
   if (Array.isArray(peers)) return peers.length ? `Only ${peers.map(nodeName).join(', ')}` : 'No other node';
   if (peers === 'anyone') return 'Any node that knows a hash';
-  if (state !== 'none') return 'Only members of the cluster';
-  return isOpen ? 'Only nodes on the local network' : 'No other node';
+  return state === 'none' ? 'No other node' : 'Only members of the cluster';
 }
 
 function Rule() {
@@ -75,7 +74,8 @@ function Rule() {
       <${Button} why=${why} onClick=${() => rule && changeRule(rule.peers)}>Change…<//>`}>
       ${why ? html`<p class="muted">The rule decides which nodes can read without a share. ${why}</p>`
         : rule ? html`<p><strong>${readersOf(rule)}</strong> can read this node’s files and documents
-            without a share.</p>`
+            without a share.${rule.peers === 'members' && rule.state === 'none' &&
+              ' The rule admits only members, and this node is not in a cluster.'}</p>`
           : html`<${Pending} of=${loaded} what="the access rule" />`}
     <//>`;
 }

@@ -7,6 +7,7 @@ import { routes } from '../../api/routes.js';
 import { chooseFiles, versionsOf } from '../../state/blobs.js';
 import { changeEach, edit } from '../../state/lists.js';
 import { whyNot, whyNotForward } from '../../state/login.js';
+import { isInCluster } from '../../state/node.js';
 import { complain, go, idOn, say } from '../../state/page.js';
 import { ask, Button, confirmLoss, Field } from '../controls.js';
 import { downloadFile, downloadFiles, plainName, whyIncomplete } from './file_download.js';
@@ -126,7 +127,7 @@ async function deleteFiles(chosen) {
       <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
         <li key=${file.hash}>${titleOf(file)} <span class="muted">${amountOf(file)}</span>
           ${holdsText(file) && ` (${holdsText(file)})`}
-          ${file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
+          ${isInCluster() && file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
         ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>
       ${otherNames.length > 0 && html`
         <p><strong>These files have the same content, and are also deleted:</strong></p>

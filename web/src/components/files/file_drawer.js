@@ -8,7 +8,7 @@ import { fileEvents, versionsOf } from '../../state/blobs.js';
 import { curl } from '../../state/curl.js';
 import { useHint, useLoad } from '../../state/loading.js';
 import { whyNot } from '../../state/login.js';
-import { node } from '../../state/node.js';
+import { isInCluster, node } from '../../state/node.js';
 import { hrefOf, idOn } from '../../state/page.js';
 import { Badge, Button, Copied, CopyButton, Fact, Icon } from '../controls.js';
 import { Drawer } from '../drawer.js';
@@ -23,18 +23,20 @@ import { Pending } from '../page.js';
 const Sharing = ({ file, share }) => html`
   <section aria-labelledby="share-title">
     <h3 id="share-title">Share</h3>
-    ${share.expires || share.readers === 'anyone' ? html`<${Ticket} share=${share} />`
+    ${share.readers === 'ticket' || share.readers === 'anyone' ? html`<${Ticket} share=${share} />`
       : html`<p class="muted">A share lets anyone with its ticket download this ${file.kind}.</p>`}
     ${share.readers !== 'anyone' && html`<div class="action-row">
-      <${ActionButton} of=${actionsOf([file]).share} label=${share.expires ? 'Extend…' : 'Share…'} />
-      ${share.expires && html`<${Button} kind="small" scope="blobs:write"
+      ${(share.readers !== 'ticket' || share.expires) && html`
+        <${ActionButton} of=${actionsOf([file]).share} label=${share.expires ? 'Extend…' : 'Share…'} />`}
+      ${share.readers === 'ticket' && html`<${Button} kind="small" scope="blobs:write"
         onClick=${() => revokeShare(file.hash, titleOf(file))}>Revoke<//>`}</div>`}
   </section>`;
 
 /** @param {{ file: Rest.File }} props */
 function Holders({ file }) {
   const others = file.holders?.filter(({ id }) => id !== node.value?.id);
-  return html`
+  // Only members are queried.
+  return isInCluster() && html`
     <section aria-labelledby="holders-title">
       <h3 id="holders-title">Also on</h3>
       ${others?.length ? html`<ul class="holder-list">${others.map(({ id, name }) => html`

@@ -10,7 +10,7 @@ import { routes } from '../../api/routes.js';
 import { fileEvents, fileFilter } from '../../state/blobs.js';
 import { useLoad } from '../../state/loading.js';
 import { whyNotForward } from '../../state/login.js';
-import { node } from '../../state/node.js';
+import { isInCluster, node } from '../../state/node.js';
 import { findOffers, mayListOthers, requestFor } from '../../state/offers.js';
 import { hrefOf, say } from '../../state/page.js';
 import { peers, watchPeers } from '../../state/peers.js';
@@ -41,8 +41,7 @@ const columns = [
 /** Why the card cannot list all files. */
 const LookupHint = () => html`<p class="muted">
   Enter a complete name in the filter to find a file of another node.${' '}
-  ${node.value?.cluster.state === 'none' ? 'Without a cluster, any neighbour can offer any content under a name, so prefer a ticket.'
-    : node.value?.cluster.consumer ? 'A consumer cannot list those files.' : whyNotForward()}</p>`;
+  ${node.value?.cluster.consumer ? 'A consumer cannot list those files.' : whyNotForward()}</p>`;
 
 /** @param {{ text: string, versions: string }} props */
 function OfferList({ text, versions }) {
@@ -67,6 +66,6 @@ export function FileOffers() {
   useEffect(watchPeers, []);
   const { q, state, versions } = fileFilter.value;
   const hasOthers = (machines.value?.length ?? 0) > 1 || peers.value?.some((it) => it.state === 'connected');
-  return node.value && hasOthers && state !== 'partial' &&
+  return isInCluster() && hasOthers && state !== 'partial' &&
     html`<${Card} title="On other nodes" className="offers"><${OfferList} text=${q} versions=${versions} /><//>`;
 }

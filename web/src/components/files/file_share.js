@@ -51,7 +51,7 @@ export async function shareFile(file) {
     body: html`
       <p>Anyone with the ticket can download this ${file.kind} until the share expires or is revoked.</p>
       <${Field} label="Expires after" name="expires" options=${lifetimes} defaultValue="604800"
-        hint=${present.expires && `${readersText(present)} To end that share earlier, revoke it first.`} />`,
+        hint=${present.readers === 'ticket' && `${readersText(present)} To end that share earlier, revoke it first.`} />`,
     async run({ expires }) {
       const share = await edit(ticketFor(file, expires));
       ask({

@@ -245,9 +245,7 @@ async function remove(row) {
 
 /** @param {NodeRow} row */
 export async function leave(row) {
-  const [content, access, { join }] =
-    await Promise.all([lostContent(row), call('GET', routes.access()), call('GET', routes.ownCluster())]);
-  const opens = access.open_without_cluster && !Array.isArray(access.peers);
+  const [content, { join }] = await Promise.all([lostContent(row), call('GET', routes.ownCluster())]);
   confirmLoss({
     title: 'Leave the cluster?', confirm: 'Leave',
     lost: html`<div class="loss">
@@ -255,11 +253,9 @@ export async function leave(row) {
       <p>${row.name} keeps its files and documents. It loses the cluster’s consistent keys and the
         files of other members${join ? '' : ', and needs a new invitation to rejoin'}.</p>
       ${join && html`<p>At its next start, ${row.name} tries to join with its configured invitation. To prevent that,
-        remove ${join.source ?? 'the invitation from its settings'}.</p>`}
-      ${opens && html`<${Check} name="closed" checked>Keep the files closed. Otherwise any node on
-        the local network can find and download them.</${Check}>`}</div>`,
-    run: ({ closed }) => depart(row.id, async () => {
-      await call('DELETE', routes.ownCluster({ stay_closed: closed && 'true' }));
+        remove ${join.source ?? 'the invitation from its settings'}.</p>`}</div>`,
+    run: () => depart(row.id, async () => {
+      await call('DELETE', routes.ownCluster());
       say('This node has left the cluster');
     }),
   });
