@@ -389,7 +389,7 @@ test('the ticket of a document opens the values of all members, also after a res
 
 test('a guest does not open a blob by writing an entry with its hash', async (t) => {
   const [[host], guest, other] = await Promise.all([startMembers(t, 0), start(t), start(t)]);
-  const bytes = randomBytes(2000);
+  const bytes = randomBytes(50_000); // the guest would send a small value again, and so prove that it has it
   const hash = await addBlob(host, bytes);
   const doc = await newDoc(host);
   await joinDoc(guest, await share(host, doc));

@@ -96,3 +96,20 @@ TEST(live_msg, whatever_is_cut_short_or_unknown_is_refused)
     }
     json_decref(j);
 }
+
+TEST(live_msg, an_announcement_keeps_its_note_and_ignores_an_unknown_one)
+{
+    struct live_msg m = {.kind = LIVE_CONTENT_READY, .note = LIVE_CONFIRMED};
+    struct buf b = {.max = SIZE_MAX};
+
+    CHECK_OK(live_msg_write(&m, &b));
+    CHECK_EQ_U64(b.len, 1 + HASH_SIZE + 1);
+    CHECK_OK(live_msg_read(b.ptr, b.len - 1, &m));
+    CHECK(m.note == LIVE_NO_NOTE);
+    CHECK_OK(live_msg_read(b.ptr, b.len, &m));
+    CHECK(m.note == LIVE_CONFIRMED);
+    b.ptr[b.len - 1] = LIVE_NOTES;
+    CHECK_OK(live_msg_read(b.ptr, b.len, &m));
+    CHECK(m.note == LIVE_NO_NOTE);
+    buf_clear(&b);
+}

@@ -1,3 +1,4 @@
+#include "store/doc_receipts.h"
 #include "two_writers.h"
 
 static enum doc_value find_now(struct doc *doc, const char *value)
@@ -17,6 +18,64 @@ static void put_into(struct doc *doc, const char *key, const char *value)
 {
     CHECK_OK(live_put_text(&owner.node, doc, key, value).err);
 }
+
+/* ---- entries of any author, written directly into the owner's store ------*/
+
+static struct key anna, bert; /* guests */
+
+static void open_with_guests(void)
+{
+    open_owner();
+    key_generate(&anna);
+    key_generate(&bert);
+}
+
+struct direct_write {
+    struct doc_entry entry;
+    const char *value;
+};
+
+static enum err put_step(struct db *db, void *arg)
+{
+    const struct direct_write *w = arg;
+    struct doc_put put;
+
+    if (w->entry.size > 0)
+        CHECK_OK(doc_put_content(db, &w->entry.hash, w->value, w->entry.size,
+                                 false));
+    CHECK_OK(doc_put(db, owner.doc->row.number, &w->entry, true, &put));
+    return ERR_OK;
+}
+
+/* A `value` of "" writes a tombstone. */
+static void put_as(const struct key *author, const char *key, const char *value,
+                   uint64_t timestamp)
+{
+    struct direct_write w = {.entry = {.key = slice_of(key),
+                                       .size = strlen(value),
+                                       .hash = hash_of(value),
+                                       .timestamp = timestamp},
+                             .value = value};
+
+    CHECK_OK(entry_sign(&w.entry, &owner.doc->key, author));
+    run_step(&owner, put_step, &w);
+}
+
+static enum err receipt_step(struct db *db, void *arg)
+{
+    const struct doc_entry *e = arg;
+
+    CHECK_OK(doc_add_receipt(db, owner.doc->row.number, &e->author, &e->hash));
+    return ERR_OK;
+}
+
+static void add_receipt(const struct key *author, const char *value)
+{
+    run_step(&owner, receipt_step,
+             &(struct doc_entry){.author = author->id, .hash = hash_of(value)});
+}
+
+/* ---- tests ---------------------------------------------------------------*/
 
 TEST(value_index, ordinary_writes_need_no_scan)
 {
@@ -80,18 +139,128 @@ TEST(value_index, an_auxiliary_with_a_link_replaces_a_value)
 
 TEST(value_index, the_entry_of_a_guest_does_not_keep_a_deleted_value_open)
 {
-    open_owner();
-    join_other();
+    open_with_guests();
     set(&owner, "a", "secret");
     CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_MEMBER);
-    set(&other, "b", "secret");
-    sync_both();
+    put_as(&anna, "b", "secret", 1);
     CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_MEMBER);
     set(&owner, "a", NULL);
     CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_GUEST);
-    set(&other, "b", NULL);
-    sync_both();
+    put_as(&anna, "b", "", 2);
     CHECK(find(owner.doc, "secret") == DOC_VALUE_NONE);
+    close_all();
+}
+
+TEST(value_index, another_author_supersedes_a_value_without_a_scan)
+{
+    open_with_guests();
+    put_as(&owner.author, "deleted", "first", 10);
+    put_as(&owner.author, "replaced", "second", 10);
+    CHECK(find(owner.doc, "first") == DOC_VALUE_OF_MEMBER);
+    put_as(&anna, "deleted", "", 20);
+    put_as(&anna, "replaced", "new", 20);
+    put_as(&anna, "late", "", 20);
+    put_as(&owner.author, "late", "third", 10);
+    CHECK(find_now(owner.doc, "first") == DOC_VALUE_SUPERSEDED);
+    CHECK(find_now(owner.doc, "second") == DOC_VALUE_SUPERSEDED);
+    CHECK(find_now(owner.doc, "third") == DOC_VALUE_SUPERSEDED);
+    restart(&owner);
+    CHECK(find(owner.doc, "first") == DOC_VALUE_SUPERSEDED);
+    close_all();
+}
+
+TEST(value_index, a_tombstone_of_a_prefix_uncovers_an_older_value)
+{
+    open_with_guests();
+    put_as(&owner.author, "hosts/1", "old", 10);
+    put_as(&anna, "hosts/1", "", 20);
+    CHECK(find(owner.doc, "old") == DOC_VALUE_SUPERSEDED);
+    put_as(&anna, "hosts/", "", 30);
+    CHECK(reads(&owner, NULL, "hosts/1", "old"));
+    CHECK(find(owner.doc, "old") == DOC_VALUE_OF_MEMBER);
+    close_all();
+}
+
+TEST(value_index, a_receipt_covers_only_its_author)
+{
+    open_with_guests();
+    put_as(&anna, "password", "secret", 10);
+    CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_GUEST);
+    add_receipt(&anna, "secret");
+    CHECK(find_now(owner.doc, "secret") == DOC_VALUE_RECEIVED);
+    restart(&owner);
+    CHECK(find(owner.doc, "secret") == DOC_VALUE_RECEIVED);
+    put_as(&owner.author, "password", "", 20);
+    put_as(&bert, "password", "secret", 30);
+    put_as(&bert, "copy", "secret", 30);
+    CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_GUEST);
+    close_all();
+}
+
+TEST(value_index, an_adoption_covers_all_stored_values_but_no_later_one)
+{
+    char text[16];
+
+    open_with_guests();
+    for (int i = 0; i < 1100; i++) { /* more than one step */
+        snprintf(text, sizeof text, "%04d", i);
+        put_as(&anna, text, text, 10);
+    }
+    CHECK_OK(doc_adopt_values(owner.doc));
+    put_as(&anna, "later", "later", 20);
+    for (int i = 0; i < 1100; i++) {
+        snprintf(text, sizeof text, "%04d", i);
+        CHECK(find(owner.doc, text) == DOC_VALUE_RECEIVED);
+    }
+    CHECK(find(owner.doc, "later") == DOC_VALUE_OF_GUEST);
+    close_all();
+}
+
+/* All classes that describe no current value are equal for access. */
+static enum doc_value find_current(const char *value)
+{
+    enum doc_value found = find(owner.doc, value);
+
+    return found < DOC_VALUE_OF_GUEST ? DOC_VALUE_NONE : found;
+}
+
+/* The timestamps are out of order and often equal, and the keys remove each other as prefixes. */
+TEST(value_index, the_changes_of_several_authors_give_the_result_of_a_scan)
+{
+    static const char *const keys[] = {"a", "ab", "abc", "b", "bc", "c"};
+    static const char *const values[] = {"1", "2", "3", "4", "5", ""};
+    enum { KEYS = sizeof keys / sizeof *keys, VALUES = 5 };
+    const struct key *authors[] = {&owner.author, &anna, &bert};
+    uint32_t random = 1;
+
+    open_with_guests();
+    for (uint64_t step = 1; step <= 1000; step++) {
+        const struct key *author;
+        const char *value;
+        enum doc_value followed[VALUES];
+
+        random = random * 1664525 + 1013904223;
+        author = authors[(random >> 8) % 3];
+        value = values[(random >> 12) % (VALUES + 1)];
+        if ((random >> 28) == 0 && author == &anna)
+            add_receipt(author, value);
+        else
+            put_as(author, keys[(random >> 18) % KEYS], value,
+                   1 + step / 4 + (random >> 24) % 4);
+        if (step % 3 != 0)
+            continue;
+        for (size_t v = 0; v < VALUES; v++)
+            followed[v] = find_current(values[v]);
+        value_index_drop(&owner.doc->values);
+        for (size_t v = 0; v < VALUES; v++) {
+            bool is_read = false;
+
+            for (size_t k = 0; k < KEYS; k++)
+                is_read |= reads(&owner, NULL, keys[k], values[v]);
+            CHECK(find_current(values[v]) == followed[v]);
+            CHECK((followed[v] != DOC_VALUE_NONE) == is_read);
+        }
+    }
     close_all();
 }
 

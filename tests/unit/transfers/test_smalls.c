@@ -12,6 +12,7 @@ static struct node a, b, c;
 struct tally {
     size_t waiting;
     size_t ended[ERR_COUNT];
+    size_t sent;
     struct node *again; /* ask this one for the same, from within the answer */
 };
 
@@ -24,6 +25,7 @@ static void on_done(enum err e, const struct hash *h, bool was_sent, void *arg)
     CHECK(t->waiting > 0);
     t->waiting--;
     t->ended[e]++;
+    t->sent += was_sent;
     if (t->again == NULL)
         return;
     t->waiting++;
@@ -80,6 +82,35 @@ static void add_many(struct node *n, struct hash *h, size_t len, size_t size)
         free(bytes);
     }
     RUN_UNTIL(world.loop, waiting == 0);
+}
+
+static void want_again(const struct hash *h, const struct node_addr *from)
+{
+    tally.waiting++;
+    CHECK_OK(
+        smalls_get(b.transfers, h, from, SMALLS_EVEN_IF_HELD, on_done, &tally));
+    await_all();
+}
+
+TEST(smalls, only_the_call_that_the_peer_has_served_counts_as_sent)
+{
+    struct hash h;
+
+    open_nodes(NULL);
+    add_many(&a, &h, 1, 100);
+    want(&h, &a.at);
+    want(&h, &c.at);
+    await_all();
+    want(&h, &c.at);
+    await_all();
+    CHECK_EQ_U64(tally.ended[ERR_OK], 3);
+    CHECK_EQ_U64(tally.sent, 1);
+    want_again(&h, &c.at);
+    CHECK_EQ_U64(tally.ended[ERR_NOT_FOUND], 1);
+    CHECK_EQ_U64(tally.sent, 1);
+    want_again(&h, &a.at);
+    CHECK_EQ_U64(tally.sent, 2);
+    close_nodes();
 }
 
 TEST(smalls, thousands_come_each_by_itself)
