@@ -255,7 +255,7 @@ test('name rules', async (t) => {
   await t.test('an empty value never widens a right', async () => {
     const options = { env: ownerEnv(node), input: `${PASSWORD}\n` };
     const lists = async () => Promise.all(['/users', '/tokens', '/cluster/invitations'].map(async (path) =>
-      (await admin(node, 'GET', path)).items.map(({ used, ...item }) => item)));
+      (await admin(node, 'GET', path)).items.map((item) => ({ ...item, used: null }))));
     const before = await lists();
     for (const command of [['token', 'new', 'x'], ['token', 'new', 'x', '--scope', 'admin'], ['passwd', 'ben'], ['passwd', 'anna']]) {
       for (const rule of [['--rule', ''], ['--rule', ' \t'], ['--rule', ','], ['--rule=', '--rule=']])
