@@ -410,8 +410,7 @@ TEST(drop, a_second_deletion_does_not_hide_a_value_that_has_yet_to_arrive)
     live_node_close(&other.node);
     live_node_start(&owner.node);
     owner.doc = doc_table_get(owner.node.docs, &id);
-    CHECK_ERR(live_put_text(&owner.node, owner.doc, "token", NULL).err,
-              ERR_NOT_FOUND);
+    CHECK_OK(live_put_text(&owner.node, owner.doc, "token", NULL).err);
     live_node_start(&other.node);
     other.doc = doc_table_get(other.node.docs, &id);
     sync_both();
