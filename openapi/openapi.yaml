@@ -2572,6 +2572,7 @@ paths:
         response is `no-cache`, and `ETag` has the hash.
 
         Without `hash`, channels and `latest` are refused with `409` (`image_changes`).
+        A node without a cluster refuses a read of missing bytes with `409` (`image_needs_cluster`).
 
         Until a password is set, every local account may read a URL with `hash` at a loopback
         address without a token.
@@ -11335,6 +11336,7 @@ components:
         - image_exists
         - image_word_taken
         - image_changes
+        - image_needs_cluster
         - channel_unresolved
         - overlay_not_found
         - too_many_overlays

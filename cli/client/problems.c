@@ -77,6 +77,9 @@ static const struct advice {
      "Check the version with `firn images ls`, and run `firn images promote` "
      "again."},
     {"image_changes", SHOW, "Specify the version instead of the channel."},
+    {"image_needs_cluster", HIDE,
+     "Form a cluster with a node that has the image (`firn cluster new`), or "
+     "add the file again. `firn images rm` deletes the version."},
     {"tag_reserved", SHOW,
      "The node manages this tag. `firn images rm` deletes an image, and `firn "
      "ls --why TAG` shows what keeps the file."},

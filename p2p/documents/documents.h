@@ -56,10 +56,9 @@ struct docs_shared {
      * find it by docs_shared(). Else that one is renamed, since it may be from the time of
      * another cluster secret. */
     bool gives_way;
-    /* Not NULL: the entries are commands to the nodes, so docs_change_cluster() takes none
-     * along that an untrusted writer has made, and of this node's own entries none whose
-     * key has this prefix. */
-    const char *guarded_except;
+    /* Not NULL: the entries are commands to the nodes, so docs_change_cluster() takes only this
+     * node's entries out of a lone document, except those whose key has this prefix. */
+    const char *takes_own_except;
     /* The keys that describe one node, and are obsolete once that node is removed from the
      * cluster (purge.h). Each pattern is the beginning of a key; in it `@` stands for the node's
      * id in hex, and `*` for any text without a slash. Ends with NULL; NULL: no patterns. */
@@ -135,9 +134,6 @@ struct docs_config {
     const struct docs_roles *roles;
     const struct key *node_key; /* of `self` */
     void *access_arg;
-    /* Are the other writers of the present shared documents trusted? Called with
-     * `access_arg`. NULL: they are. */
-    bool (*trusts_writers)(void *arg);
     /* Wall clock in microseconds since 1970. NULL: the system's. */
     uint64_t (*now_us)(void *arg);
     void *now_arg;
@@ -263,6 +259,9 @@ void doc_trust_clock(struct doc *doc, const struct node_id *peer,
                      uint64_t wall_ms);
 /* Borrowed. */
 const struct node_id *doc_get_id(const struct doc *doc);
+/* Is this a shared document of a node without a cluster? Up to 0.9.0, any node on the local network
+ * could write to it. */
+bool doc_is_lone(const struct doc *doc);
 
 /* With several authors, only a scan finds the keys. This bounds the delay that it causes writers. */
 #define DOC_COUNTED_ENTRIES_MAX 10000

@@ -336,7 +336,7 @@ void docs_join(struct docs *d, const char *ticket, const char *name,
 enum err doc_check_share(const struct doc *doc, bool may_write,
                          struct errmsg *em)
 {
-    if (members_is_lone(doc->docs, &doc->row.id)) {
+    if (doc_is_lone(doc)) {
         err_set(em,
                 "every node without a cluster knows the keys of %s, so it "
                 "stays on this node",

@@ -23,9 +23,14 @@ bool members_is_lone(const struct docs *d, const struct node_id *doc)
     return false;
 }
 
+bool doc_is_lone(const struct doc *doc)
+{
+    return members_is_lone(doc->docs, &doc->row.id);
+}
+
 bool members_skips_gossip(const struct doc *doc, const struct node_id *id)
 {
-    return members_is_lone(doc->docs, &doc->row.id) ||
+    return doc_is_lone(doc) ||
            (doc->shared != NULL && docs_is_consumer(doc->docs, id));
 }
 
@@ -129,7 +134,7 @@ static bool may_access(const struct doc *doc, struct doc_access a)
 
     a.doc = &doc->row.id;
     a.is_shared = doc->shared != NULL;
-    return !members_is_lone(doc->docs, a.doc) &&
+    return !doc_is_lone(doc) &&
            (cfg->may_access == NULL || cfg->may_access(&a, cfg->access_arg));
 }
 
@@ -297,7 +302,6 @@ struct docs_change {
     struct docs *docs;
     const char *secret;
     bool takes_along;
-    bool trusts_writers;   /* of the former documents */
     size_t next;           /* of cfg.shared */
     struct doc *from, *to; /* held; NULL: none */
     struct doc_write *writes;
@@ -396,13 +400,13 @@ static void on_written(enum err e, void *arg)
 /* Are only this node's entries of the present document taken along? */
 static bool takes_only_own(const struct docs_change *x)
 {
-    return !x->trusts_writers &&
-           x->docs->cfg.shared[x->next].guarded_except != NULL;
+    return doc_is_lone(x->from) &&
+           x->docs->cfg.shared[x->next].takes_own_except != NULL;
 }
 
 static bool stays_behind(const struct docs_change *x, struct slice key)
 {
-    const char *prefix = x->docs->cfg.shared[x->next].guarded_except;
+    const char *prefix = x->docs->cfg.shared[x->next].takes_own_except;
 
     return takes_only_own(x) && key.len >= strlen(prefix) &&
            memcmp(key.ptr, prefix, strlen(prefix)) == 0;
@@ -600,8 +604,6 @@ void docs_change_cluster(struct docs *d, const char *secret, bool takes_along,
     x->docs = d;
     x->secret = secret;
     x->takes_along = takes_along;
-    x->trusts_writers = !takes_along || d->cfg.trusts_writers == NULL ||
-                        d->cfg.trusts_writers(d->cfg.access_arg);
     x->done = done;
     x->arg = arg;
     buf_init(&x->keys, PAGE * DOC_WRITE_KEY_MAX);

@@ -204,6 +204,8 @@ static void start_transfer(struct boot_profiles *b, const struct hash *hash,
                                   .priority = priority};
     uint64_t id;
 
+    if (b->cfg.catalogue->is_lone) /* there is no source */
+        return;
     boot_profiles_prioritize(b->cfg.catalogue, hash, &rq);
     /* If this fails, the read starts a transfer of its own. */
     (void)!transfer_start(b->cfg.transfers, &rq, NULL, NULL, &id);

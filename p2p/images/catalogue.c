@@ -5,7 +5,7 @@
  *     a missing value has arrived ->  the keys that wait for it are queued
  *     many entries have changed   ->  all entries are read again
  *
- * A guarded catalogue (see catalogue.h) performs each read twice: first for this node's
+ * A lone catalogue (see catalogue.h) performs each read twice: first for this node's
  * entries, and then for the newest entries of all authors.
  *
  * Writes run one at a time. Each write waits until all earlier changes have been read. Two clients
@@ -221,23 +221,16 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
     return ERR_OK;
 }
 
-static bool can_be_guarded(enum entry_kind kind)
-{
-    return kind != ENTRY_POLICY && kind != ENTRY_AUTO && kind != ENTRY_LATER &&
-           kind != ENTRY_BOOT;
-}
-
 /* An edit replaces the complete entry, so a node that has missed a signature erases it. No request
  * removes a signature from a list that is not full, so each node that notices the loss adds the
  * signature again. Another `added` shows that the version was removed and added again, which withdraws
- * its signatures. In a guarded catalogue, the write would make the image this node's own. */
+ * its signatures. */
 static bool parse_record(struct catalogue *c, const struct hash *id,
                          struct catalogue_record *r, const struct slice *value)
 {
     const struct catalogue_record *deleted = map_get(&c->deleted, id);
     const struct image *before = deleted != NULL ? &deleted->image : &r->image;
-    bool may_restore = !c->is_guarded && !catalogue_is_consumer(c);
-    size_t len = may_restore ? before->signatures_len : 0;
+    size_t len = catalogue_is_consumer(c) ? 0 : before->signatures_len;
     char former[IMAGE_SIGNATURES_MAX][MINISIGN_SIGNATURE_SIZE];
     char added[CLOCK_RFC3339_SIZE];
 
@@ -254,6 +247,15 @@ static bool parse_record(struct catalogue *c, const struct hash *id,
     return true;
 }
 
+/* Local overlays and scripts may need a foreign version or channel. All other foreign entries describe
+ * or command nodes that share nothing with this one. */
+static bool is_ignored(const struct catalogue *c, const struct doc_item *item)
+{
+    return c->is_lone && !node_id_equal(&item->author, &c->author) &&
+           !slice_has_prefix(item->key, slice_of_string(IMAGE_KEY)) &&
+           !slice_has_prefix(item->key, slice_of_string(CHANNEL_KEY));
+}
+
 /* Update the record of an entry that was read from the document. */
 static enum err update_record(struct catalogue *c, const struct doc_item *item)
 {
@@ -265,6 +267,8 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (item->key.len > CATALOGUE_KEY_MAX ||
         memchr(item->key.ptr, '\0', item->key.len) != NULL)
         return ERR_OK; /* not a catalogue key */
+    if (is_ignored(c, item))
+        return ERR_OK;
     hash_map_key(item->key.ptr, item->key.len, &id);
     r = map_get(&c->by_key, &id);
     e = index_reserve(c);
@@ -272,21 +276,17 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
         e = add_record(c, &id, item->key, &r);
     if (e != ERR_OK)
         return e;
-    if (c->reads_own && !can_be_guarded(r->kind))
-        return ERR_OK;
-    if (c->is_full_read && r->is_guarded && r->seen == c->reading)
+    if (c->is_lone && c->is_full_read && r->is_own && r->seen == c->reading)
         return ERR_OK;
     r->seen = c->reading;
     r->timestamp_us = item->timestamp;
     if (r->is_own != is_own)
         catalogue_touch(c, r);
     r->is_own = is_own;
-    if (r->is_guarded != (c->is_guarded && is_own && can_be_guarded(r->kind))) {
+    if (r->is_foreign != (c->is_lone && !is_own)) {
         index_remove(c, r);
-        r->is_guarded = !r->is_guarded;
+        r->is_foreign = !r->is_foreign;
         index_add(c, r);
-        mark_unsorted(c, r->kind);
-        catalogue_touch(c, r);
     }
     if (r->kind == ENTRY_OTHER ||
         (r->is_read && !r->is_missing && hash_equal(&r->value, &item->hash)))
@@ -536,9 +536,7 @@ static void read_page(struct catalogue *c, struct doc *doc)
         c->reading++;
         c->changes_at_start = c->changes;
         clear_queue(c);
-        c->is_guarded =
-            c->cfg.trusts_writers != NULL && !c->cfg.trusts_writers(c->cfg.arg);
-        c->reads_own = c->is_guarded;
+        c->reads_own = c->is_lone;
     }
     f.author = c->reads_own ? &c->author : NULL;
     c->is_reading = true;
@@ -554,8 +552,9 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
     struct catalogue *c = arg;
     struct changed_key *k = c->key;
     struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
-    bool is_found =
-        e == ERR_OK && page->len > 0 && page->items[0].key.len == k->len;
+    bool is_found = e == ERR_OK && page->len > 0 &&
+                    page->items[0].key.len == k->len &&
+                    !is_ignored(c, &page->items[0]);
     struct catalogue_record *r;
     struct hash id;
 
@@ -568,8 +567,7 @@ static void on_key(enum err e, const struct doc_page *page, void *arg)
         e = update_record(c, &page->items[0]);
     hash_map_key(k->key, k->len, &id);
     r = map_get(&c->by_key, &id);
-    if (e == ERR_OK && c->reads_own && doc != NULL &&
-        !(is_found && r != NULL && r->is_guarded)) {
+    if (e == ERR_OK && c->reads_own && doc != NULL && !is_found) {
         c->reads_own = false;
         find_changed_key(c, doc, k);
         return;
@@ -602,7 +600,7 @@ static void find_changed_key(struct catalogue *c, struct doc *doc,
 static void read_key(struct catalogue *c, struct doc *doc)
 {
     c->queue_len--;
-    c->reads_own = c->is_guarded;
+    c->reads_own = c->is_lone;
     find_changed_key(
         c, doc,
         LIST_ENTRY(list_pop_front(&c->queue), struct changed_key, list));
@@ -627,6 +625,7 @@ static struct doc *find_document(struct catalogue *c)
         c->opened_ms = loop_now_ms(c->cfg.loop);
         c->cluster = cluster;
         c->doc = info.id;
+        c->is_lone = doc_is_lone(doc);
         c->is_due = true;
         c->is_full_read = false;
         c->is_stale = c->is_reading;
@@ -721,9 +720,8 @@ static void on_purged(const struct node_id *doc, struct slice key, void *arg)
         queue_changed_key(c, key);
 }
 
-/* Events of the new document are ignored until find_document() has seen it. Always schedule a full
- * read here. A read may have run while the node was changing clusters. If so, that read used an
- * outdated result of trusts_writers(). */
+/* Events of the new document are ignored until find_document() has seen it, so a full read
+ * follows. */
 static void on_cluster_changed(void *arg)
 {
     struct catalogue *c = arg;
@@ -786,6 +784,8 @@ bool catalogue_has_caught_up(const struct catalogue *c)
 {
     const struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
 
+    if (doc != NULL && doc_is_lone(doc))
+        return true;
     for (size_t i = 0; i < c->missing.len; i++)
         if (c->missing.at[i]->kind == ENTRY_IMAGE ||
             c->missing.at[i]->kind == ENTRY_COPY)
@@ -1076,11 +1076,9 @@ bool catalogue_has_entry(const struct catalogue *c, const struct image *im)
     return find_image(c, im) != NULL;
 }
 
-bool catalogue_guards(const struct catalogue *c, const struct image *im)
+bool catalogue_is_foreign(const struct image *im)
 {
-    const struct catalogue_record *r = c->is_guarded ? find_image(c, im) : NULL;
-
-    return r != NULL && r->is_guarded;
+    return LIST_ENTRY(im, const struct catalogue_record, image)->is_foreign;
 }
 
 const char *catalogue_node_labels(const struct catalogue *c,
@@ -1437,7 +1435,7 @@ static void on_written(enum err e, void *arg)
 /* Allocate space for `len` writes. May fail with ERR_NOMEM. */
 static enum err make_writes(struct catalogue_change *x, size_t len)
 {
-    size_t cap = x->c->is_guarded ? 2 * len : len; /* see add_write() */
+    size_t cap = x->c->is_lone ? 2 * len : len; /* see add_write() */
 
     x->writes = calloc(cap, sizeof *x->writes);
     x->keys = calloc(cap, sizeof *x->keys);
@@ -1457,13 +1455,13 @@ static void append_write(struct catalogue_change *x, const char *key,
     x->len++;
 }
 
-/* doc_write() skips the deletion of a key that another author has already deleted. In a guarded
+/* doc_write() skips the deletion of a key that another author has already deleted. In a lone
  * catalogue, this node's own entry would then stay in effect. To prevent that, write a
  * placeholder value before deleting the key. */
 static void add_write(struct catalogue_change *x, const char *key,
                       const char *value)
 {
-    if (value == NULL && x->c->is_guarded)
+    if (value == NULL && x->c->is_lone)
         append_write(x, key, "null");
     append_write(x, key, value);
 }
@@ -1528,7 +1526,7 @@ static enum err add_later_policy(struct catalogue_change *x)
     if (r == NULL)
         return ERR_OK;
     policy = entry_policy(r);
-    value = entry_format_policy(&policy, &x->hash);
+    value = entry_format_policy(&policy);
     x->policy = json_dumps(value, JSON_COMPACT);
     json_decref(value);
     if (x->policy == NULL)
@@ -1603,7 +1601,7 @@ static enum err prepare_put(struct catalogue_change *x)
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);
     if (e == ERR_OK)
         add_write(x, key, x->json);
-    if (e == ERR_OK && im != NULL && is_edit && !x->c->is_guarded)
+    if (e == ERR_OK && im != NULL && is_edit)
         backdate_edit(
             &x->writes[0],
             LIST_ENTRY(im, const struct catalogue_record, image)->timestamp_us);
@@ -1719,13 +1717,12 @@ static enum err prepare_entry(struct catalogue_change *x)
 
     if (e == ERR_OK)
         add_write(x, x->key, x->json);
-    /* In a guarded catalogue, this node's entries take precedence anyway. */
     if (e == ERR_OK && x->date_ms != 0) {
         x->writes[0].only_if = DOC_IF_ABSENT;
         x->writes[0].is_backdated = true;
         x->writes[0].version.timestamp = x->date_ms * 1000;
     }
-    if (e == ERR_OK && x->is_backdated && !x->c->is_guarded)
+    if (e == ERR_OK && x->is_backdated)
         backdate_write(x);
     return e;
 }

@@ -12,11 +12,10 @@
  * a channel wins; otherwise the entry that was added first wins. A channel resolves only to the
  * content that was promoted.
  *
- * Without a cluster, every node on the local network can write to the document. The catalogue
- * is then "guarded": an entry that this node wrote stays in effect even if another node
- * replaces or deletes it. This node's entry also wins any conflict. Guarding needs no extra state,
- * because the document stores each author's entries separately. Policies and boot profiles are not
- * guarded.
+ * The catalogue of a node without a cluster is "lone": only that node writes to it. Up to 0.9.0, every
+ * node on the local network could, so the document can still have "foreign" entries. Of those, only
+ * versions and channels are read. They neither replace nor delete an entry of this node, nor win a
+ * conflict against one.
  *
  * If a name is protected (trust/publishers.h), an entry without a valid signature is "refused". Only
  * the functions that say so find a refused entry; for all others it does not exist. Unsigned
@@ -119,10 +118,6 @@ struct catalogue_config {
      * NULL. */
     void (*changed)(void *arg);
     image_news_fn *news; /* may be NULL */
-    /* Returns whether other writers of the document may change this node's images. Called before
-     * each full read of the document. A change of cluster, for example, causes a full read. If the
-     * callback is NULL, all writers are trusted. */
-    bool (*trusts_writers)(void *arg);
     /* Returns whether a removed version is still needed with other content than `hash`. May be
      * NULL. */
     bool (*is_reserved)(const char *name, const char *version,
@@ -168,7 +163,8 @@ bool catalogue_is_read(const struct catalogue *c);
 /* Has this node synced the document with another node since it started? */
 bool catalogue_has_synced(const struct catalogue *c);
 /* Has this node synced the document with another node, and received the values of all versions and
- * replicas? Until then, it can lack the versions that were added while it was offline. */
+ * replicas? Until then, it can lack the versions that were added while it was offline. A lone
+ * catalogue lacks nothing. */
 bool catalogue_has_caught_up(const struct catalogue *c);
 /* The time since the node started or changed its cluster. */
 uint64_t catalogue_age_ms(const struct catalogue *c);
@@ -222,6 +218,10 @@ const struct image *catalogue_entry(const struct catalogue *c, const char *name,
  * also finds an entry whose value has not arrived yet. That can happen just after an edit on
  * another node. */
 bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
+
+/* Did another node write this entry to a lone catalogue? Its metadata then proves nothing. `im` must
+ * be a current entry of the catalogue, not a copy of one. */
+bool catalogue_is_foreign(const struct image *im);
 
 /* A version whose content is this blob, or NULL. */
 const struct image *catalogue_find_hash(struct catalogue *c,

@@ -412,10 +412,7 @@ static bool parse_drain(struct catalogue_record *r, json_t *metadata)
 static bool parse_policy(struct catalogue_record *r, json_t *metadata)
 {
     const json_t *replicas = json_object_get(metadata, "replicas");
-    const char *hash = json_string_value(json_object_get(metadata, "hash"));
 
-    if (hash == NULL || hash_parse(hash, &r->image.hash) != ERR_OK)
-        r->image.hash = (struct hash){0};
     copy_word(metadata, "spread", r->spread);
     r->replicas = json_is_integer(replicas) && json_integer_value(replicas) > 0
                       ? (size_t)json_integer_value(replicas)
@@ -430,19 +427,14 @@ struct placement_policy entry_policy(const struct catalogue_record *r)
         .replicas = r->replicas, .where = r->labels, .spread = r->spread};
 }
 
-json_t *entry_format_policy(const struct placement_policy *policy,
-                            const struct hash *hash)
+json_t *entry_format_policy(const struct placement_policy *policy)
 {
-    char text[HASH_TEXT_SIZE];
-
-    if (hash != NULL)
-        hash_format(hash, text);
-    return json_pack(
-        "{s:s*, s:o, s:s, s:o}", "hash", hash != NULL ? text : NULL, "replicas",
-        policy->replicas == PLACEMENT_ALL
-            ? json_string("all")
-            : json_integer((json_int_t)policy->replicas),
-        "spread", policy->spread, "where", labels_to_json(policy->where));
+    return json_pack("{s:o, s:s, s:o}", "replicas",
+                     policy->replicas == PLACEMENT_ALL
+                         ? json_string("all")
+                         : json_integer((json_int_t)policy->replicas),
+                     "spread", policy->spread, "where",
+                     labels_to_json(policy->where));
 }
 
 static bool parse_later(struct catalogue_record *r, json_t *metadata)

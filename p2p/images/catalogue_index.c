@@ -28,7 +28,7 @@ static int order_by_version(const struct catalogue_record *a,
     if (order == 0)
         order = image_version_compare(x->version, y->version);
     if (order == 0 && !a->is_protected)
-        order = b->is_guarded - a->is_guarded;
+        order = a->is_foreign - b->is_foreign;
     if (order == 0 && !a->is_protected)
         order = (int)b->promotion - (int)a->promotion;
     if (order == 0 && !a->is_protected)

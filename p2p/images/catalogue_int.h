@@ -82,16 +82,16 @@ struct catalogue_record {
     uint64_t timestamp_us; /* of the entry */
     bool is_missing;       /* the latest value has not arrived */
     bool is_own;           /* this node wrote the entry */
+    bool is_foreign;       /* see catalogue.h */
     unsigned seen;     /* number of the last full read that found the entry */
     uint64_t known_ms; /* when the key was first read, by the loop's clock */
-    /* This node wrote the entry, and other authors cannot override it. */
-    bool is_guarded;
     struct news_of_image news; /* IMAGE */
     /* IMAGE: the result of the last review (copies.c), which maintains the catalogue's lists. */
     struct copies_count count;
     struct list shortage, anticipated;
-    bool is_fetched;   /* IMAGE: that review found a node that must fetch it */
-    bool is_inherited; /* COPY: the replica is from a former cluster */
+    bool is_fetched; /* IMAGE: that review found a node that must fetch it */
+    /* COPY, as written up to 0.9.0: the replica is from a former cluster, and its version was foreign. */
+    bool is_inherited;
     /* A survey of all versions reads the next four fields, so they share a cache line. */
     bool is_read; /* the value has arrived and is valid */
     /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE and REMOVAL, the
@@ -99,7 +99,6 @@ struct catalogue_record {
     struct node_id node;
     struct copy_list *copy_list; /* IMAGE, COPY, LEASE */
     struct list copies;          /* COPY, LEASE: in that list */
-    /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
     /* CHANNEL, in `verified`: `image.hash` is the latest earlier content that was served. */
     struct image image;
     char *json, *description, *refusal; /* owned; `image` points to them */
@@ -142,7 +141,7 @@ struct catalogue {
     bool has_doc;
     uint64_t opened_ms;    /* loop time at which `doc` was set */
     struct hash cluster;   /* for which the records were verified */
-    bool is_guarded;       /* see catalogue.h; set by each full read */
+    bool is_lone;          /* see catalogue.h */
     struct node_id author; /* the author of this node's entries */
     struct map by_key; /* hash_map_key() of a key -> struct catalogue_record */
     struct map agreed; /* like `by_key`, for the channels in Raft */
@@ -187,7 +186,7 @@ struct catalogue {
     bool is_reading;         /* a query for a page or a key is running */
     bool is_stale;           /* the running query is for a former document */
     bool is_full_read;       /* a full read is running, page by page */
-    /* The current query reads only this node's entries. A guarded catalogue reads those first. */
+    /* The current query reads only this node's entries. A lone catalogue reads those first. */
     bool reads_own;
     unsigned reading; /* number of full reads started */
     struct buf after;
@@ -226,10 +225,8 @@ struct catalogue_record *entry_ensure_channel(struct map *records,
                                               const char *key);
 /* The policy in a POLICY, AUTO or LATER record, whose strings it borrows. */
 struct placement_policy entry_policy(const struct catalogue_record *r);
-/* The value of an entry with this policy, or NULL if memory runs out. `hash` is the content of the
- * version, or NULL. */
-json_t *entry_format_policy(const struct placement_policy *policy,
-                            const struct hash *hash);
+/* The value of an entry with this policy, or NULL if memory runs out. */
+json_t *entry_format_policy(const struct placement_policy *policy);
 
 /* Make space for one more record in each index, so that index_add() cannot fail. ERR_NOMEM */
 ERR_RESULT enum err index_reserve(struct catalogue *c);
@@ -303,10 +300,6 @@ void catalogue_version_id(const char *name, const char *version,
  * version does not exist. */
 const struct image *catalogue_version(struct catalogue *c, const char *name,
                                       const char *version);
-
-/* Is the catalogue guarded (see catalogue.h), and was this version added or edited on this
- * node? */
-bool catalogue_guards(const struct catalogue *c, const struct image *im);
 
 /* The policy of the versions that are added to this name, or NULL. catalogue_put() copies it to
  * the entry of a new version. */

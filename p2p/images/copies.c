@@ -133,10 +133,9 @@ static void reconcile_image(struct copies *k, struct catalogue_record *r)
             return;
         own_change_content(o, &im->hash);
     }
-    own_note_listed(o);
-    if (a.sources > o->sources || (o->is_refused && !own_is_guest(o)))
+    o->was_listed = true;
+    if (a.sources > o->sources)
         hold_retry(&o->hold);
-    o->is_refused = o->is_refused && own_is_guest(o);
     o->sources = a.sources;
     o->fetchers = a.fetching;
     /* A damaged replica is repaired even if it is surplus: it may be the last one. */
@@ -144,8 +143,7 @@ static void reconcile_image(struct copies *k, struct catalogue_record *r)
                                       o->hold.state != HOLD_KEPT));
     if (!o->hold.is_wanted && is_unconfirmed)
         hold_keep(&o->hold, NULL, NULL);
-    else if (!o->hold.is_wanted && o->hold.state == HOLD_KEPT &&
-             !own_is_guarded(o))
+    else if (!o->hold.is_wanted && o->hold.state == HOLD_KEPT)
         copies_check_surplus(k, o, &a);
     else
         o->surplus_ms = 0;
@@ -207,12 +205,8 @@ static void review_version(struct copies *k, const struct version_name *v)
     o = own_find(k, v->name, v->version);
     if (o == NULL)
         return;
-    /* reconcile_image() does not see an image whose entry has no value yet, so record the image as
-     * listed here. */
-    if (c->is_guarded && own_is_listed(o))
-        own_note_listed(o);
     if (own_lacks_signature(o)) {
-        own_note_listed(o);
+        o->was_listed = true;
         hold_want(&o->hold, false);
         o->surplus_ms = 0;
     }
@@ -281,7 +275,7 @@ static void note_cluster(struct copies *k)
     k->pins.is_published = false;
     for (size_t it = 0; (o = hold_next(&k->own, &it)) != NULL;) {
         hold_want(&o->hold, false);
-        o->was_listed = o->is_inherited = false;
+        o->was_listed = false;
         o->surplus_ms = 0;
         hold_retry(&o->hold);
     }
@@ -465,8 +459,7 @@ void copies_set_policy(struct copies *k, const struct image *im,
 
     snprintf(key, sizeof key, POLICY_KEY "%s/%s/", im->name, im->version);
     if (policy != NULL)
-        copies_write_entry(k, key, entry_format_policy(policy, &im->hash), done,
-                           arg);
+        copies_write_entry(k, key, entry_format_policy(policy), done, arg);
     else if (catalogue_inherited_policy(k->cfg.catalogue, im) != NULL)
         catalogue_write(k->cfg.catalogue, key, NO_POLICY, done, arg);
     else
@@ -489,7 +482,7 @@ void copies_set_later_policy(struct copies *k, const char *name,
         return;
     }
     clock_rfc3339(clock_wall_ms(), now);
-    value = entry_format_policy(policy, NULL);
+    value = entry_format_policy(policy);
     if (json_object_set_new(value, "since",
                             json_string(old != NULL ? old->since : now)) != 0) {
         json_decref(value);
@@ -608,15 +601,7 @@ static struct copies_place make_place(const struct copies *k,
     bool is_known = o != NULL && hash_equal(&o->hold.hash, &im->hash);
     bool is_damaged = is_known && hold_has_tag(&o->hold) && o->hold.is_wanted &&
                       o->hold.state != HOLD_KEPT;
-    bool stays = is_known && state == COPY_SURPLUS && own_is_guarded(o);
-    bool is_refused = is_known && state == COPY_WANTED && o->is_refused;
-    struct copies_place p;
-
-    if (stays)
-        state = COPY_KEPT;
-    else if (is_refused)
-        state = COPY_NONE;
-    p = (struct copies_place){
+    struct copies_place p = {
         .node = n->id,
         .labels = n->labels,
         .state = is_damaged ? COPY_WANTED : state,
@@ -627,9 +612,8 @@ static struct copies_place make_place(const struct copies *k,
         .is_ephemeral = n->is_ephemeral,
         .is_draining = n->is_draining,
         .demand = k->survey.demand[node],
-        .is_damaged = is_damaged,
-        .is_guarded = stays,
-        .is_refused = is_refused};
+        .is_damaged = is_damaged};
+
     p.has_progress = find_progress(k, im, is_known ? o : NULL, &p);
     return p;
 }

@@ -11,14 +11,6 @@
  *     its file is removed         fetched the blob again
  *     the node changes clusters   it keeps the replicas of the former cluster
  *
- * If the node has no cluster, non-members can write to the catalogue. This kind of catalogue is
- * called "guarded" (see catalogue.h). Two more rules apply to a guarded catalogue:
- *
- *   - The node never releases the replica of an image that was added here, or a replica
- *     from a former cluster.
- *   - A replica that only another node has requested is a "guest". The node accepts a new
- *     guest only if all guests together use at most half of the available space.
- *
  * Each node decides for itself, based on the catalogue and on which nodes are online;
  * assignment.h has the rules.
  *
@@ -125,10 +117,7 @@ struct copies_place {
     /* The download of a replica that the node wants or holds, as the node last reported it. */
     bool has_progress;
     struct progress_report progress;
-    /* The following flags are set only for the local node. */
-    bool is_damaged; /* the replica is damaged */
-    bool is_guarded; /* the replica is kept regardless of the policy */
-    bool is_refused; /* there is no space for this guest replica */
+    bool is_damaged; /* the replica is damaged; set only for the local node */
 };
 
 /* This node's running or latest download of this content. Returns false if there is none. */

@@ -1,4 +1,4 @@
-/* Replicas as rows of the table of holds: admitting them, and reporting their progress. */
+/* Replicas as rows of the table of holds: measuring them, and reporting their progress. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,88 +7,14 @@
 #include "images/holders.h"
 #include "store/named/automatic.h"
 
-bool own_is_guest(const struct own_copy *o)
-{
-    const struct catalogue *c = o->copies->cfg.catalogue;
-    const struct catalogue_record *policy;
-    struct image im;
-
-    if (!c->is_guarded || own_is_guarded(o) ||
-        !(o->was_listed || own_is_published(o)))
-        return false;
-    im = own_image(o);
-    policy = catalogue_policy(c, &im);
-    /* Policies that older releases wrote do not name the content. */
-    return policy == NULL || policy->kind != ENTRY_POLICY || !policy->is_own ||
-           !(hash_equal(&policy->image.hash, &o->hold.hash) ||
-             hash_equal(&policy->image.hash, &(struct hash){0}));
-}
-
-/* Guest replicas may use at most half of the available space. The available space is the free space
- * plus the space that guest replicas already occupy. The node thus has at least as much space left
- * for its own files as the guest replicas use. */
-static bool has_space_for_guest(const struct own_copy *o)
-{
-    struct copies *k = o->copies;
-    const struct own_copy *other;
-    uint64_t kept = 0, incoming = 0, half;
-
-    for (size_t it = 0; (other = hold_next(&k->own, &it)) != NULL;) {
-        if (other == o || !(hold_has_tag(&other->hold) || other->is_admitted) ||
-            !own_is_guest(other))
-            continue;
-        if (hold_has_tag(&other->hold) && !other->hold.is_measured)
-            return false;
-        *(hold_has_tag(&other->hold) ? &kept : &incoming) += other->size;
-    }
-    half = (store_room(k->cfg.store) + kept) / 2;
-    return o->size <= half && kept + incoming <= half - o->size;
-}
-
-/* May the node accept a replica of `o->size` bytes? The repair of an existing replica
- * is always allowed. */
-static bool admit_replica(struct own_copy *o)
-{
-    bool was_refused = o->is_refused;
-
-    o->is_admitted = hold_has_tag(&o->hold) || o->hold.attempt->done != NULL ||
-                     !own_is_guest(o) || has_space_for_guest(o);
-    o->is_refused = !o->is_admitted;
-    if (o->is_refused && !was_refused)
-        log_warn(LOG_BLOBS,
-                 "image %s:%s: this node refuses the replica, because replicas "
-                 "requested by non-members may use only half of its space",
-                 o->name, o->version);
-    return o->is_admitted;
-}
-
-/* The space that a replica needs, if its blob has `size` bytes and has `allocated` bytes so far.
- * The holes of an entry are believed only while the blob does not contradict the entry. */
-static uint64_t estimate_space(const struct own_copy *o, uint64_t size,
-                               uint64_t allocated)
-{
-    const struct image *im = catalogue_content(
-        o->copies->cfg.catalogue, o->name, o->version, &o->hold.hash);
-
-    if (im == NULL || size > im->size)
-        return size;
-    return allocated > im->allocated ? allocated : im->allocated;
-}
-
-/* The writer of an entry may state any size, so use the store's size as soon as the store knows
- * it. */
-static bool measure_and_admit(struct hold_attempt *a)
+/* Every replica is admitted. The store has just probed it, so this is the time to note its size. */
+static bool measure_replica(struct hold_attempt *a)
 {
     struct own_copy *o = (struct own_copy *)a->hold;
-    const struct store_presence *p = &a->presence;
-    uint64_t space = p->allocated;
 
-    if (!o->hold.is_measured)
-        space = estimate_space(o, p->size, p->allocated);
-    if (p->is_complete || space > o->size)
-        o->size = space;
+    o->size = a->presence.allocated;
     own_count(o);
-    return admit_replica(o);
+    return true;
 }
 
 bool own_get_progress(const struct own_copy *o, struct progress_report *out)
@@ -125,19 +51,6 @@ static void report_restored_fetch(struct own_copy *o)
     r.state = PROGRESS_COMPLETED;
     progress_note(&k->progress, &r, r.done, o->fetchers,
                   loop_now_ms(k->cfg.loop));
-}
-
-/* A guest replica may turn out to be larger than its entry states. */
-static void check_size(struct own_copy *o)
-{
-    const struct transfer_watcher *w = &o->hold.attempt->watch;
-    uint64_t space = estimate_space(o, w->size, w->allocated);
-
-    if (space <= o->size)
-        return;
-    o->size = space;
-    if (!admit_replica(o))
-        (void)!transfer_cancel(o->copies->cfg.transfers, o->hold.transfer);
 }
 
 /* The size by which other nodes judge whether the image fits here. */
@@ -213,21 +126,6 @@ void copies_publish_progress(struct copies *k)
                        on_progress_published, k);
 }
 
-/* Retry the refused guest replicas, because more space may be available now. */
-static void retry_refused(struct copies *k)
-{
-    struct own_copy *o;
-
-    if (!k->cfg.catalogue->is_guarded)
-        return;
-    for (size_t it = 0; (o = hold_next(&k->own, &it)) != NULL;) {
-        if (o->is_refused) {
-            hold_retry(&o->hold);
-            own_review_soon(o);
-        }
-    }
-}
-
 static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
 {
     struct own_copy *o = (struct own_copy *)h;
@@ -236,17 +134,12 @@ static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
     own_count(o);
     if (k->is_closing || (event == HOLD_RETAGGED && !k->own.is_loaded))
         return;
-    o->is_admitted &= h->attempt != NULL;
     switch (event) {
     case HOLD_STARTED:
         o->carry = progress_carry_over(
             progress_find_own(&k->progress, &h->hash), &h->attempt->restored);
         break;
-    case HOLD_GREW:
-        check_size(o);
-        return;
     case HOLD_FETCHED:
-        check_size(o);
         if (e != ERR_CANCELLED || h->is_wanted)
             note_progress(o);
         if (e == ERR_NO_SPACE)
@@ -266,7 +159,6 @@ static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
         if (h->state == HOLD_KEPT)
             break;
         own_publish(o, false);
-        retry_refused(k);
         own_review_now(o);
         break;
     case HOLD_LOST:
@@ -328,7 +220,7 @@ enum err copies_open_holds(struct copies *k)
                                  .probe_ms = 5000,
                                  .init = init_replica,
                                  .loaded = on_loaded,
-                                 .admit = measure_and_admit,
+                                 .admit = measure_replica,
                                  .prepare = prepare_fetch,
                                  .changed = on_hold_changed,
                                  .owner = k};

@@ -31,12 +31,7 @@ struct own_copy {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     bool was_listed; /* the image was in the catalogue of this cluster */
     bool is_leaving; /* a query is checking that another node has a replica */
-    /* The replica is older than its entry in a guarded catalogue; see own_note_listed(). */
-    bool is_inherited;
-    bool is_admitted; /* the replica is being fetched or tagged */
-    /* There was no space for this guest replica (see copies.h). */
-    bool is_refused;
-    uint64_t size;               /* allocated bytes of the complete replica */
+    uint64_t size;   /* allocated bytes of the complete replica */
     struct progress_carry carry; /* added to the transfer's figures */
     size_t sources;              /* online holders at the last review */
     size_t fetchers; /* nodes that were fetching at the last review */
@@ -125,18 +120,10 @@ struct image own_image(const struct own_copy *o);
 bool own_is_listed(const struct own_copy *o);
 /* Is it listed, but refused? The node then keeps the replica, but neither fetches nor releases it. */
 bool own_lacks_signature(const struct own_copy *o);
-/* The entry that reports this node's replica. Returns NULL if there is no such entry, or if a
- * non-member wrote it. */
+/* The entry that reports this node's replica. Returns NULL if there is none. */
 const struct catalogue_record *own_find_report(const struct copies *k,
                                                const struct image *im);
 bool own_is_published(const struct own_copy *o);
-/* Must the node keep this replica regardless of what non-members write to the catalogue? */
-bool own_is_guarded(const struct own_copy *o);
-/* Record that the image is in the catalogue. If this node has a replica from a former cluster,
- * a non-member could add and then delete an entry for that image. The deletion would make the node
- * release the replica. To prevent that, the replica is marked as inherited. The mark is stored in
- * the replica's entry, so it survives restarts. */
-void own_note_listed(struct own_copy *o);
 /* Was the image deleted? Images of a former cluster are also missing from the catalogue, but
  * their replicas must be kept. An entry for this node's replica shows that the image was in the
  * catalogue before the node started. In that case, the missing image has been deleted. That
@@ -160,8 +147,6 @@ void own_publish(struct own_copy *o, bool is_kept);
 
 /* ---- copies_holds.c -------------------------------------------------------*/
 
-/* Does the node have or want this replica only at the request of a non-member? */
-bool own_is_guest(const struct own_copy *o);
 /* Describe the replica's latest transfer. Returns false if the transfer is no longer known. */
 bool own_get_progress(const struct own_copy *o, struct progress_report *out);
 /* Open `own`. ERR_NOMEM */

@@ -243,10 +243,7 @@ bool own_lacks_signature(const struct own_copy *o)
 const struct catalogue_record *own_find_report(const struct copies *k,
                                                const struct image *im)
 {
-    const struct catalogue *c = k->cfg.catalogue;
-    const struct catalogue_record *r = catalogue_copy(c, im, &k->cfg.self);
-
-    return r != NULL && (r->is_own || !c->is_guarded) ? r : NULL;
+    return catalogue_copy(k->cfg.catalogue, im, &k->cfg.self);
 }
 
 static const struct catalogue_record *find_entry(const struct own_copy *o)
@@ -259,30 +256,6 @@ static const struct catalogue_record *find_entry(const struct own_copy *o)
 bool own_is_published(const struct own_copy *o)
 {
     return find_entry(o) != NULL;
-}
-
-static bool is_added_here(const struct own_copy *o)
-{
-    struct image im = own_image(o);
-
-    return catalogue_guards(o->copies->cfg.catalogue, &im);
-}
-
-bool own_is_guarded(const struct own_copy *o)
-{
-    return o->is_inherited || is_added_here(o);
-}
-
-void own_note_listed(struct own_copy *o)
-{
-    if (!o->was_listed && o->copies->cfg.catalogue->is_guarded) {
-        const struct catalogue_record *r = find_entry(o);
-
-        o->is_inherited =
-            hold_has_tag(&o->hold) && (r == NULL || r->is_inherited);
-    }
-    o->is_inherited = o->is_inherited && !is_added_here(o);
-    o->was_listed = true;
 }
 
 /* Without a member list, a node belongs to the cluster until the roster forgets it. */
@@ -299,13 +272,13 @@ static bool is_in_cluster(const struct survey *s, const struct node_id *node)
     return cluster->is_online(node, cluster->arg);
 }
 
-/* Only the deleting node settles a deletion, and only in a cluster. The value that names this node
+/* Only the deleting node settles a deletion. The value that names this node
  * can arrive after the deletion itself. */
 static bool is_unsettled(const struct copies *k, const struct image *im)
 {
     const struct catalogue_record *r = catalogue_removal(k->cfg.catalogue, im);
 
-    if (r == NULL || k->cfg.catalogue->is_guarded)
+    if (r == NULL)
         return false;
     return r->is_read ? is_in_cluster(&k->survey, &r->node) : r->is_missing;
 }
@@ -336,7 +309,7 @@ bool own_is_deleted(const struct own_copy *o)
 {
     if (own_is_listed(o) || own_awaits_restoration(o))
         return false;
-    return o->was_listed ? !o->is_inherited : was_listed_before_start(o);
+    return o->was_listed || was_listed_before_start(o);
 }
 
 void own_change_content(struct own_copy *o, const struct hash *hash)
@@ -347,7 +320,7 @@ void own_change_content(struct own_copy *o, const struct hash *hash)
         (own_lacks_signature(o) || (!own_is_listed(o) && !own_is_deleted(o))))
         store_keep(o->copies->cfg.store, &o->hold.hash);
     hold_set(&o->hold, hash);
-    o->was_listed = o->is_inherited = o->is_admitted = o->is_refused = false;
+    o->was_listed = false;
     o->surplus_ms = o->size = 0;
     own_count(o);
 }
@@ -379,8 +352,7 @@ void own_publish(struct own_copy *o, bool is_kept)
     node_id_hex(&k->cfg.self, id);
     hash_format(&o->hold.hash, hash);
     snprintf(key, sizeof key, COPY_KEY "%s/%s/%s/", o->name, o->version, id);
-    snprintf(json, sizeof json, "{\"hash\":\"%s\"%s}", hash,
-             o->is_inherited ? ",\"inherited\":true" : "");
+    snprintf(json, sizeof json, "{\"hash\":\"%s\"}", hash);
     o->is_publishing = true;
     k->alive++;
     catalogue_write(k->cfg.catalogue, key, is_kept ? json : NULL,

@@ -9,10 +9,9 @@
 
 void own_release(struct own_copy *o)
 {
-    /* Invariants 4, 6 and 7. */
+    /* Invariants 4 and 6. */
     assert(hold_has_tag(&o->hold) && (own_is_deleted(o) || o->surplus_ms != 0));
     assert(o->was_listed || !o->copies->has_changed_cluster);
-    assert(!o->is_inherited);
     hold_release(&o->hold);
 }
 

@@ -41,6 +41,11 @@ static void on_base(enum err e, const struct hash *base, bool is_local,
 void holders_fetch(struct catalogue *c, const struct image *im,
                    struct hold_attempt *a)
 {
+    /* Only members would be asked. */
+    if (c->is_lone) {
+        hold_start_transfer(a, ERR_NOT_FOUND);
+        return;
+    }
     a->arg = c;
     catalogue_find_base(c, a->table->store, &a->tag.hash, im, on_base, a);
 }

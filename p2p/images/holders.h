@@ -20,7 +20,7 @@ size_t image_holders(struct catalogue *c, const struct hash *hash,
                      size_t max);
 
 /* For hold_table.prepare(): fetch the boot profile first, and copy from a local version near `im`,
- * which may be NULL. */
+ * which may be NULL. Without a cluster, the attempt fails at once. */
 struct hold_attempt;
 struct image;
 void holders_fetch(struct catalogue *c, const struct image *im,

@@ -537,7 +537,7 @@ const struct disk_address *leases_next_use(const struct leases *l, size_t *it,
 static const struct registered_overlay *
 next_overlay(const struct leases *l, struct overlay_filter f, size_t *it)
 {
-    f.is_trusted = f.includes_stranded = true;
+    f.includes_stranded = true;
     return l->cfg.overlays != NULL ? overlays_next(l->cfg.overlays, &f, it)
                                    : NULL;
 }
@@ -932,7 +932,7 @@ static void record_doubts(struct leases *l, const struct known_bases *known)
     for (size_t it = 0; (r = next_entry(l, &it)) != NULL;) {
         struct disk_address a;
 
-        if (!r->has_doubt || l->cfg.catalogue->is_guarded)
+        if (!r->has_doubt)
             continue;
         a = make_address(r->image.name, r->image.version, &r->image.hash);
         if (find_doubt(l, &a) == NULL && is_known_base(&r->image, known))
@@ -965,13 +965,10 @@ static bool has_removed_base(const struct leases *l,
            NULL;
 }
 
-/* The leases of non-members are ignored, because a non-member could otherwise fill the store
- * with removed images. */
 static bool leases_removed_content(const struct leases *l,
                                    const struct catalogue_record *r)
 {
     return (is_current(r->read_ms) || r->has_overlay) &&
-           (r->is_own || !l->cfg.catalogue->is_guarded) &&
            catalogue_entry(l->cfg.catalogue, r->image.name, r->image.version,
                            &r->image.hash) == NULL;
 }

@@ -11,7 +11,7 @@
  *   - If the content is no longer in the catalogue, the nodes that had a replica keep it under a
  *     tag, because the reading node may still need to fetch parts of the blob. So does a node that
  *     uses the disk. Other copies get no tag, so that they are as easy to delete as before. The tag
- *     is "image-lease:" followed by the hash. Without a cluster, only the reading node sets the tag.
+ *     is "image-lease:" followed by the hash.
  *
  * A lease also records whether VMs use its disk now (disk_use.h). While a disk is in use, its lease
  * does not expire, and the store neither evicts nor prunes its blob, complete or not. usage.h reads

@@ -606,8 +606,7 @@ static void adopt_entries(struct overlays *o)
     for (size_t i = 0; i < c->overlays.len; i++) {
         const struct catalogue_record *r = c->overlays.at[i];
 
-        if (r->is_read && (r->is_own || !c->is_guarded) &&
-            node_id_equal(&r->node, &o->cfg.self) &&
+        if (r->is_read && node_id_equal(&r->node, &o->cfg.self) &&
             find_own(o, r->overlay->id) == NULL &&
             add_own(o, &(struct own_overlay){.r = *r->overlay}) == ERR_OK)
             note_change(o);
@@ -825,7 +824,7 @@ static bool yields_local_copy(const struct overlays *o,
     bool has_vanished = !v->r.is_visible && v->file.may_be_elsewhere;
 
     /* After a deletion, the next VM may need the space before MISSING_MS has passed. */
-    if ((!has_vanished && v->missing_ms == 0) || c->is_guarded)
+    if (!has_vanished && v->missing_ms == 0)
         return false;
     im = catalogue_entry(c, v->r.name, v->r.version, &v->r.hash);
     while (im != NULL && (copy = catalogue_next_copy(c, im, copy)) != NULL)
@@ -852,7 +851,7 @@ const struct registered_overlay *overlays_next(const struct overlays *o,
             !(f->needs_local_copy && yields_local_copy(o, v)))
             return &v->r;
     }
-    if (f->is_own || (f->is_trusted && c->is_guarded))
+    if (f->is_own)
         return NULL;
     if (f->name != NULL)
         snprintf(prefix, sizeof prefix, OVERLAY_KEY "%s/%s", f->name,

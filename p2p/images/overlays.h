@@ -96,8 +96,6 @@ struct overlay_filter {
     const char *id, *name, *version, *path;
     const struct hash *hash;
     bool is_own; /* only those of this node */
-    /* Skip those of non-members, who can write to a guarded catalogue (catalogue.h). */
-    bool is_trusted;
     /* Include the ended registrations of this demoted node that still count on the members. */
     bool includes_stranded;
     bool includes_detached;

@@ -33,14 +33,11 @@ void survey_format_day(char out[static 11], uint64_t days_ago)
     snprintf(out, 11, "%.10s", now);
 }
 
-/* A drain ends with the membership that it was started for. Without a cluster, any neighbour could
- * write the entry, so it has no effect. */
-static bool is_drained_by(const struct survey *s,
-                          const struct catalogue_record *r,
+/* A drain ends with the membership that it was started for. */
+static bool is_drained_by(const struct catalogue_record *r,
                           const struct survey_member *member)
 {
-    return r->kind == ENTRY_DRAIN && r->epoch == member->epoch &&
-           !s->catalogue->is_guarded;
+    return r->kind == ENTRY_DRAIN && r->epoch == member->epoch;
 }
 
 bool survey_is_draining(const struct survey *s, const struct node_id *node)
@@ -50,7 +47,7 @@ bool survey_is_draining(const struct survey *s, const struct node_id *node)
     struct survey_member member = {0};
 
     return r != NULL && s->cluster.get_member(node, &member, s->cluster.arg) &&
-           is_drained_by(s, r, &member);
+           is_drained_by(r, &member);
 }
 
 static enum err reserve_nodes(struct survey *s, size_t len)
@@ -107,7 +104,7 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
                                  .is_draining =
                                      next != NULL &&
                                      node_id_equal(&next->node, &r->node) &&
-                                     is_drained_by(s, next, &member)},
+                                     is_drained_by(next, &member)},
         &(struct roster_status){.is_online = is_online,
                                 .is_full = is_full || r->is_full,
                                 .full_from = is_full ? 0 : r->full_from});
@@ -123,17 +120,15 @@ void survey_nodes(struct survey *s)
     survey_format_day(oldest, FORGET_DAYS);
     s->self = ROSTER_NONE;
     s->fingerprint = 0;
-    s->queries_progress =
-        !c->is_guarded && (c->nodes_len > SMALL_CLUSTER ||
-                           docs_count_fleet(c->cfg.docs) > SMALL_CLUSTER);
+    s->queries_progress = c->nodes_len > SMALL_CLUSTER ||
+                          docs_count_fleet(c->cfg.docs) > SMALL_CLUSTER;
     if (reserve_nodes(s, c->nodes_len) == ERR_OK)
         for (size_t i = 0; i < c->nodes_len; i++)
             if (c->nodes[i]->kind == ENTRY_NODE)
                 add_node(s, i, oldest);
     roster_end(&s->roster, loop_now_ms(s->loop), s->grace_ms);
     s->unreported = members > s->roster.len ? members - s->roster.len : 0;
-    s->fingerprint +=
-        s->roster.fingerprint + 2 * (uint64_t)c->is_guarded + 4 * s->unreported;
+    s->fingerprint += s->roster.fingerprint + 4 * s->unreported;
 }
 
 bool survey_policy(const struct survey *s, const struct image *im,
@@ -170,11 +165,9 @@ survey_next_removed_base(const struct survey *s, size_t *it)
     struct catalogue *c = s->catalogue;
 
     while (*it < c->overlays.len) {
-        const struct catalogue_record *entry = c->overlays.at[(*it)++];
-        const struct registered_overlay *r = entry->overlay;
+        const struct registered_overlay *r = c->overlays.at[(*it)++]->overlay;
 
-        if (!r->is_ended && (entry->is_own || !c->is_guarded) &&
-            roster_find(&s->roster, &r->node) != ROSTER_NONE &&
+        if (!r->is_ended && roster_find(&s->roster, &r->node) != ROSTER_NONE &&
             catalogue_entry(c, r->name, r->version, &r->hash) == NULL)
             return r;
     }

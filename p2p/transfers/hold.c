@@ -156,13 +156,6 @@ static void probe_content(struct hold_attempt *a)
         on_probed(ERR_NOT_FOUND, a);
 }
 
-static void on_sized(struct transfer_watcher *w)
-{
-    struct hold_attempt *a = LIST_ENTRY(w, struct hold_attempt, watch);
-
-    a->table->changed(a->hold, HOLD_GREW, ERR_OK);
-}
-
 static void on_fetched(struct transfer_watcher *w, enum err e)
 {
     struct hold_attempt *a = LIST_ENTRY(w, struct hold_attempt, watch);
@@ -221,7 +214,7 @@ static struct hold_attempt *new_attempt(struct hold *h, enum hold_purpose p)
                     .has_priority = true,
                     .priority = PRIORITY_LOW,
                     .watch = &a->watch},
-        .watch = {.done = on_fetched, .sized = on_sized},
+        .watch = {.done = on_fetched},
         .has_slot = p == FOR_WANT};
     memcpy(a->tag.name, h->name, sizeof h->name);
     abandon_attempt(h, false);

@@ -25,7 +25,6 @@ enum hold_state { HOLD_MISSING, HOLD_BUSY, HOLD_FETCHING, HOLD_KEPT };
 
 enum hold_event {
     HOLD_STARTED, /* a transfer has started */
-    HOLD_GREW,    /* the sizes in the attempt's `watch` have grown */
     HOLD_FETCHED, /* the transfer has ended */
     HOLD_ENDED,   /* the attempt has ended; the callback may drop the row */
     HOLD_RELEASED,

@@ -74,18 +74,14 @@ bool transfer_keep_parse(const char *name, enum transfer_keep *out);
 #define TRANSFER_MAX_SOURCES 32
 #define TRANSFER_MAX_FIRST 1024 /* a restart may forget those after the 64th */
 
-/* Callbacks for one transfer, in the memory of the caller that starts it. The caller zeroes
- * the struct, sets the callbacks, and keeps it until `done` runs or it calls
- * transfer_unwatch(). The callbacks run from the loop and never inside a function of this
- * module, so they may start and cancel transfers. */
+/* A callback for one transfer, in the memory of the caller that starts it. The caller zeroes
+ * the struct, sets the callback, and keeps it until `done` runs or it calls
+ * transfer_unwatch(). The callback runs from the loop and never inside a function of this
+ * module, so it may start and cancel transfers. */
 struct transfer_watcher {
     /* The transfer has ended with ERR_OK, ERR_CANCELLED or the cause of its failure. The
      * callback may free the watch or use it for another transfer. */
     void (*done)(struct transfer_watcher *w, enum err e);
-    /* `size` or `allocated` has grown while the transfer runs. May be NULL. */
-    void (*sized)(struct transfer_watcher *w);
-    uint64_t size;      /* as transfer_info.size; 0: unknown */
-    uint64_t allocated; /* bytes that the blob occupies so far, without holes */
 
     struct transfer
         *transfer; /* private, as the next two; NULL: it has ended */

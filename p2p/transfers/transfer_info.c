@@ -96,7 +96,8 @@ static const struct transfer *worker_of(const struct transfer *t)
     return owner != NULL ? owner : t;
 }
 
-uint64_t transfer_allocated(const struct transfer *t)
+/* The bytes that the root blob occupies so far; 0 if the blob is not open. */
+static uint64_t transfer_allocated(const struct transfer *t)
 {
     struct blob *b = store_inspect(t->transfers->cfg.store, &t->hash);
     uint64_t allocated = b != NULL ? blob_allocated_bytes(b) : 0;

@@ -253,9 +253,6 @@ void transfer_describe(struct transfer *t, struct transfer_info *out);
 uint64_t transfer_copied(const struct transfer *t);
 uint64_t transfer_fetched(const struct transfer *t);
 
-/* The bytes that its root blob occupies so far; 0 if the blob is not open. */
-uint64_t transfer_allocated(const struct transfer *t);
-
 /* ---- the bottleneck (bottleneck_sample.c) -------------------------------*/
 
 /* Call it every PROGRESS_TICK_MS while the transfer runs, after transfer_sample(). Returns

@@ -199,16 +199,12 @@ static void run_watch(struct defer *d)
 {
     struct transfer_watcher *w = LIST_ENTRY(d, struct transfer_watcher, defer);
 
-    if (w->transfer == NULL)
-        w->done(w, w->err);
-    else if (w->sized != NULL)
-        w->sized(w);
+    w->done(w, w->err);
 }
 
 static void attach_watch(struct transfer *t, struct transfer_watcher *w)
 {
     assert(w->transfer == NULL && !list_is_linked(&w->defer.node));
-    w->size = w->allocated = 0;
     w->transfer = t;
     w->defer.fn = run_watch;
     t->watch = w;
@@ -225,13 +221,7 @@ void transfer_unwatch(struct transfer_watcher *w)
 static void notify_watch(struct transfer *t)
 {
     struct transfer_watcher *w = t->watch;
-    uint64_t allocated = transfer_allocated(t);
 
-    if (t->size_known && (t->size > w->size || allocated > w->allocated)) {
-        w->size = t->size;
-        w->allocated = allocated;
-        loop_defer(t->transfers->cfg.loop, &w->defer);
-    }
     if (t->state >= TRANSFER_COMPLETED) {
         transfer_unwatch(w);
         w->err = t->err;

@@ -105,6 +105,20 @@ static bool has_online_consumer(const struct findings *f)
     return false;
 }
 
+/* No other node can supply a replica. */
+static void set_lone_remedy(json_t *item)
+{
+    finding_set(item, "remedy",
+                "Keep a complete cached copy as a replica. Otherwise form a "
+                "cluster with a node that has the image, add the file "
+                "again, or delete the version.");
+    finding_set(item, "cli_remedy",
+                "If `firn images ls` shows the version as complete, keep it "
+                "with `firn images copies NAME:VERSION 1`. Otherwise form a "
+                "cluster with a node that has it, add the file again, or run "
+                "`firn images rm NAME:VERSION`.");
+}
+
 void check_replicas(struct findings *f)
 {
     const struct copies_shortage *s = &f->stats.copies.shortage;
@@ -128,6 +142,8 @@ void check_replicas(struct findings *f)
             is_light || has_online_consumer(f)
                 ? "readable only if a node has a cached or rolled-out copy"
                 : "unreadable unless a node has a cached or rolled-out copy");
+    if (!node_has_cluster(n))
+        set_lone_remedy(item);
     if (is_one)
         finding_fill_remedy(item, "NAME:VERSION", s->unreadable_names);
     is_supplied = f->depth != FINDINGS_READINESS &&

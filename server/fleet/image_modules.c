@@ -92,8 +92,7 @@ static bool is_version_reserved(const char *name, const char *version,
                                 const struct hash *hash, void *arg)
 {
     const struct overlays *o = ((struct fleet *)arg)->overlays;
-    const struct overlay_filter filter = {
-        .name = name, .version = version, .is_trusted = true};
+    const struct overlay_filter filter = {.name = name, .version = version};
     const struct registered_overlay *r;
 
     for (size_t it = 0;
@@ -101,11 +100,6 @@ static bool is_version_reserved(const char *name, const char *version,
         if (r->is_by_name && !hash_equal(&r->hash, hash))
             return true;
     return false;
-}
-
-static bool trusts_writers(void *arg)
-{
-    return node_has_cluster(((struct fleet *)arg)->node);
 }
 
 static void get_cluster(struct hash *out, void *arg)
@@ -281,7 +275,6 @@ enum err image_modules_open(struct fleet *f)
                                    .document = NODE_DOC_IMAGES,
                                    .changed = on_images_changed,
                                    .news = on_image_news,
-                                   .trusts_writers = trusts_writers,
                                    .is_reserved = is_version_reserved,
                                    .has_own_overlay = has_own_overlay,
                                    .publishers = &f->node->trust.publishers,

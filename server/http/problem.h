@@ -90,6 +90,10 @@
       "A disk cannot be opened by channel, because a channel can move",        \
       "Specify a version instead of a channel, so that the disk of a "         \
       "running VM never changes.")                                             \
+    X(IMAGE_NEEDS_CLUSTER, "image_needs_cluster", 409, false,                  \
+      "This node lacks the image, and has no cluster to fetch it from",        \
+      "Form a cluster with a node that has the image, add the file again, "    \
+      "or delete the version.")                                                \
     X(CHANNEL_UNRESOLVED, "channel_unresolved", 404, false,                    \
       "The promoted content of the channel is not available",                  \
       "Check the version, and set the channel again.")                         \

@@ -314,14 +314,9 @@ static const struct docs_shared shared[] = {
     {.name = NODE_DOC_CONFIG},
     {.name = NODE_DOC_IMAGES,
      .gives_way = true,
-     .guarded_except = "copy/",
+     .takes_own_except = "copy/",
      .node_keys = image_node_keys,
      .consumer_keys = image_consumer_keys}};
-
-static bool trusts_writers(void *arg)
-{
-    return node_has_cluster(arg);
-}
 
 static bool is_member(const struct node_id *id, void *arg)
 {
@@ -389,7 +384,6 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.roles = &node_doc_roles;
     cfg.node_key = &n->key;
     cfg.access_arg = n;
-    cfg.trusts_writers = trusts_writers;
     cfg.shared = shared;
     cfg.shared_len = sizeof shared / sizeof *shared;
     cfg.is_alone = n->config->is_alone;

@@ -34,7 +34,6 @@ next_record(const struct catalogue *c, const struct doubt_filter *f, size_t *it)
         if ((f->hash == NULL || hash_equal(f->hash, &d->hash)) &&
             matches_word(f->id, d->id) && matches_word(f->name, d->name) &&
             matches_word(f->version, d->version) &&
-            (r->is_own || !c->is_guarded) &&
             (f->includes_listed || !catalogue_has_entry(c, &r->image)))
             return r;
     }
@@ -160,8 +159,6 @@ size_t doubt_choose_successor(struct survey *s, const struct doubt *d)
     struct placement_pool *pool = roster_pool(&s->roster, &anywhere);
     size_t offline = ROSTER_NONE;
 
-    if (s->catalogue->is_guarded)
-        return s->self;
     placement_start(pool, &d->hash);
     for (size_t n = 0; n < pool->len; n++) {
         size_t i = placement_next(pool);

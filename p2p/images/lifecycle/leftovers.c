@@ -48,11 +48,10 @@ struct leftover_pass {
     const struct leftover *removing;
 };
 
-/* A tombstone in an outdated catalogue may have been undone. In a guarded one, any node of the local
- * network may have written it. */
+/* A tombstone in an outdated catalogue may have been undone. */
 static bool is_reliable(const struct catalogue *c)
 {
-    return c->has_doc && !c->is_guarded && !docs_is_changing(c->cfg.docs) &&
+    return c->has_doc && !docs_is_changing(c->cfg.docs) &&
            catalogue_has_caught_up(c);
 }
 

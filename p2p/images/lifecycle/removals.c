@@ -89,7 +89,7 @@ static json_t *format_policy(const struct catalogue *c, const struct image *im)
     if (r == NULL)
         return NULL;
     policy = entry_policy(r);
-    return entry_format_policy(&policy, &im->hash);
+    return entry_format_policy(&policy);
 }
 
 void removal_record(struct catalogue *c, const struct image *im,

@@ -262,6 +262,10 @@ static void start_pull(struct blob_open_job *get)
 {
     enum err e;
 
+    if (get->lacks_sources) {
+        finish_open(get, ERR_NOT_FOUND);
+        return;
+    }
     get->is_pulled = true;
     get->is_off = get->job.node->quic == NULL;
     e = get->is_off ? ERR_UNREACHABLE : open_reading(get);

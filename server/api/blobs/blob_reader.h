@@ -61,8 +61,10 @@ struct blob_open_job {
     char *range, *if_range; /* copies of the headers; NULL: none */
     bool is_head;
     bool wants_name;
-    bool wants_peers;  /* false: only a damaged blob is fetched */
-    bool has_p2p;      /* p2p.enabled */
+    bool wants_peers; /* false: only a damaged blob is fetched */
+    bool has_p2p;     /* p2p.enabled */
+    bool
+        lacks_sources; /* a pull would fail with ERR_NOT_FOUND, so none starts */
     bool is_patient;   /* see pull.h */
     bool has_holder;   /* see pull.h */
     bool is_unordered; /* see pull.h */

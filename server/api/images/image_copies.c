@@ -60,9 +60,6 @@ static const char *reason_of_holder(const struct copies_place *p,
 {
     if (!p->is_online)
         return "this node is offline; it had a replica when it was last seen";
-    if (p->is_guarded && has_policy)
-        return "this node is not in a cluster, so it keeps its own replica "
-               "regardless of the policy";
     if (p->is_draining)
         return has_policy ? "this node is draining, and releases its replica "
                             "when the selected nodes have theirs"
@@ -86,9 +83,6 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
 {
     if (is_holder(p))
         return reason_of_holder(p, has_policy);
-    if (p->is_refused)
-        return "this node allows replicas requested by non-members to use "
-               "only half of its space";
     if (p->is_damaged)
         return has_source
                    ? "this node's replica is damaged and is being fetched again"
@@ -139,8 +133,7 @@ static const char *reason_of_demand(const struct copies_place *p,
 static const char *reason_of_usage(const struct copies_place *p, bool is_auto,
                                    bool has_source)
 {
-    if (!p->is_online || p->is_damaged || p->is_refused || p->is_draining ||
-        p->is_excluded || p->is_guarded ||
+    if (!p->is_online || p->is_damaged || p->is_draining || p->is_excluded ||
         (p->is_pinned && p->state == COPY_NONE))
         return NULL;
     if (p->demand != DEMAND_NONE)

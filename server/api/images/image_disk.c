@@ -90,6 +90,7 @@ static void on_resolved(enum err e, void *arg)
     note_read(job);
     get->on_result = note_use;
     get->has_holder = !job->disk.is_local && has_holder(get);
+    get->lacks_sources = get->has_p2p && !node_has_cluster(get->job.node);
     job->is_leased = true;
     blob_open_run(get);
 }
@@ -126,7 +127,11 @@ static void reply_disk(struct call *c)
     const struct disk_job *job = c->job;
     enum err e = job->get.job.err;
 
-    if (job->is_leased)
+    if (job->get.lacks_sources && e == ERR_NOT_FOUND)
+        reply_problem(c, PROBLEM_IMAGE_NEEDS_CLUSTER,
+                      "%s:%s is not complete on this node", c->args[0],
+                      c->args[1]);
+    else if (job->is_leased)
         blob_get_reply(c, job->disk.address.has_hash);
     else if (e == ERR_CONFLICT)
         reply_problem(c, PROBLEM_IMAGE_CHANGES,

@@ -155,8 +155,7 @@ static bool find_base(const struct daemon *d, struct registered_overlay *r)
         d->fleet->overlays,
         &(struct overlay_filter){.name = r->name,
                                  .version = r->version,
-                                 .hash = r->is_by_name ? NULL : &r->hash,
-                                 .is_trusted = true},
+                                 .hash = r->is_by_name ? NULL : &r->hash},
         &(size_t){0});
     const struct doubt *doubt = doubts_find(
         d->fleet->images,

@@ -58,6 +58,7 @@ struct transfer_start_job {
     char name[TICKET_NAME_MAX + 1];
     uint64_t deadline_ms; /* from now; 0: none */
     /* ---- */
+    bool needs_cluster;
     struct transfer_copy *transfer;
 };
 
@@ -266,17 +267,31 @@ static void choose_base(struct transfer_start_job *start)
                             on_base, start);
 }
 
-/* Without p2p only blobs that are here can be had: a refusal is better than a
- * transfer that must fail. */
+static void on_foreign_probed(enum err e, void *arg)
+{
+    struct transfer_start_job *start = arg;
+
+    start->needs_cluster = e == ERR_NOT_FOUND;
+    if (!job_finish_early(&start->job, e))
+        choose_base(start);
+}
+
+/* Without p2p, only local blobs can be had. The same holds for a former neighbour's image, unless the
+ * request names a source. A refusal is better than a transfer that must fail. */
 static void start_run(void *arg)
 {
     struct transfer_start_job *start = arg;
     struct node *n = start->job.node;
+    const struct image *im = catalogue_find_hash(
+        start->job.daemon->fleet->images, &start->request.hash);
 
     for (size_t i = 0; i < start->request.sources_len; i++)
         iroh_consent_add_ticket(n, &start->sources[i]);
     if (n->quic == NULL)
         store_stat(n->store, &start->request.hash, start_local, start);
+    else if (im != NULL && catalogue_is_foreign(im) &&
+             start->request.sources_len == 0)
+        store_probe(n->store, &start->request.hash, on_foreign_probed, start);
     else
         choose_base(start);
 }
@@ -552,7 +567,10 @@ static void start_answered(struct call *c)
     const char *tag = daemon_transfer_tag(c->daemon);
 
     if (start->job.err != ERR_OK) {
-        if (start->job.err != ERR_UNREACHABLE || check_p2p(c))
+        if (start->job.err == ERR_NOT_FOUND && start->needs_cluster)
+            reply_problem(c, PROBLEM_IMAGE_NEEDS_CLUSTER,
+                          "another node has added this image");
+        else if (start->job.err != ERR_UNREACHABLE || check_p2p(c))
             reply_err(c, start->job.err, SUBJECT_TRANSFER, &start->job.em);
         return;
     }

@@ -46,8 +46,7 @@ static void find_disks(const struct holds_config *cfg, struct hold_query *q)
 /* Any copy of a removed base may be the last one, until the node of the overlay has fetched it. */
 static void find_overlays(const struct holds_config *cfg, struct hold_query *q)
 {
-    struct overlay_filter all = {
-        .hash = q->hash, .is_trusted = true, .includes_stranded = true};
+    struct overlay_filter all = {.hash = q->hash, .includes_stranded = true};
     struct overlay_filter own = all;
     const struct registered_overlay *r;
 

@@ -282,8 +282,7 @@ static bool check_catalogue(struct import *im)
 
     if (image == NULL)
         return false;
-    /* Without a cluster, any neighbour can claim that content has a checksum. */
-    if (node_has_cluster(im->all->cfg.node) && !im->request.is_first_hand)
+    if (!catalogue_is_foreign(image) && !im->request.is_first_hand)
         match = import_compare(&im->request, image, known(im));
     if (!is_version || match == IMPORT_DIFFERENT) {
         enum err e = is_version ? ERR_EXISTS : ERR_CONFLICT;

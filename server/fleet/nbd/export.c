@@ -39,8 +39,9 @@ static void close_pull(struct nbd_fetch *f)
 /* Other errors can pass: directly after a restart, for example, no peer is linked yet. */
 static bool is_permanent(const struct node *n, enum err e)
 {
-    return !n->config->p2p_enabled || e == ERR_NO_SPACE || e == ERR_TOO_LARGE ||
-           e == ERR_IO || e == ERR_ACCESS || e == ERR_READ_ONLY;
+    return !n->config->p2p_enabled || !node_has_cluster(n) ||
+           e == ERR_NO_SPACE || e == ERR_TOO_LARGE || e == ERR_IO ||
+           e == ERR_ACCESS || e == ERR_READ_ONLY;
 }
 
 static void retry_or_fail(struct nbd_fetch *f, enum err e, const char *why)
@@ -98,6 +99,8 @@ static enum err open_pull(struct nbd_fetch *f, uint64_t at, uint64_t end)
         return ERR_TIMEOUT;
     if (n->quic == NULL)
         return ERR_UNREACHABLE;
+    if (!node_has_cluster(n))
+        return ERR_NOT_FOUND;
     if (f->conn->server->pulls >= PULLS_MAX)
         return ERR_LIMIT;
     e = pull_open(&(struct pull_config){.transfers = n->transfers,

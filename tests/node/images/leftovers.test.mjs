@@ -5,9 +5,10 @@ import { realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { admit, formCluster, untilLinked } from '../lib/cluster.mjs';
+import { admit, formCluster } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
+import { unpackReleased } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasFile, hasReplica, sql, untilDeleted } from '../lib/stored.mjs';
 import { letRun, until } from '../lib/wait.mjs';
@@ -103,6 +104,21 @@ test('a consumer keeps its copy while the cluster may undo the deletion', { skip
   assert.deepEqual(kept.map((image) => hasFile(host, image)), [true, true, true]);
 });
 
+test('a node without a cluster removes a fetched replica a day after the deletion', { skip: lacking('sqlite3') }, async (t) => {
+  const { env, setHours } = shiftedClock(t);
+  const dir = join(unpackReleased(tempDir(t), '0.9.0', 'neighbours'), 'me');
+  const node = await startWithNbd(t, { cluster: '', dir, env });
+  const [fetched, uploaded] = [await node.api('GET', '/images/kept/1'), await node.addImage('os:1')];
+  await node.api('DELETE', '/images/kept/stable');
+  for (const path of ['/images/kept/1', '/images/os/1']) await node.api('DELETE', path);
+  for (const image of [fetched, uploaded]) await untilReleased(node, image);
+  await node.stop();
+  setHours(25);
+  await node.restart();
+  await untilDeleted(node, [fetched.hash]);
+  assert.ok(hasFile(node, uploaded), 'the uploaded file stays cached');
+});
+
 test('a full member removes a fetched replica a day after the deletion', { skip: lacking('sqlite3') }, async (t) => {
   const { env, setHours } = shiftedClock(t);
   const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
@@ -152,19 +168,6 @@ describe('a deletion that may not be final', { concurrency: true, skip: lacking(
     assert.ok(hasFile(holder, image));
     await origin.restart({ samePort: true });
     await untilDeleted(holder, [image.hash]);
-  });
-
-  test('without a cluster, the tombstone of a neighbour removes nothing', async (t) => {
-    const { env, setHours } = shiftedClock(t);
-    const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
-    const link = () => holder.connect(origin.peer).then(() => untilLinked(holder, origin));
-    await link();
-    const image = await deleteAndWaitADay(origin, holder, setHours);
-    for (const node of [origin, holder]) await node.restart({ samePort: true });
-    await link();
-    await replicate(origin, holder, 'os:2');
-    await letRun(holder, 2);
-    assert.ok(hasFile(holder, image));
   });
 
   test('a member waits for a day after both the deletion and the release of its replica', async (t) => {

@@ -78,30 +78,6 @@ test('a member that is too full for a dense image takes a larger sparse one', { 
   assert.ok(done.bytes_wire < DATA / 4, JSON.stringify(done));
 });
 
-test('a neighbour counts the data of a replica against its limit, also after a restart', { skip: lacking('sqlite3') },
-  async (t) => {
-    const [a, b] = await Promise.all([[QUOTA], []]
-      .map((args) => startNode(t, { discovery: ['exchange'], args })));
-    const replicate = async (ref) => {
-      await a.connect(b.peer);
-      const image = await addSparse(t, b, ref, MIB, randomBytes(DATA));
-      await b.succeed(['images', 'copies', ref, 'all']);
-      await until(`the neighbour has ${ref}`, () => hasReplica(a, image));
-    };
-    await replicate('one:1');
-    await a.stopAndRestart({ samePort: true });
-    await replicate('two:1');
-
-    // An entry that claims holes which the file does not have gains nothing.
-    const { hash, size } = await b.addBytes(randomBytes(16 * MIB));
-    await b.api('PUT', `/docs/image-catalogue/entries/${encodeURIComponent(`image/dense/1/${hash}/`)}`,
-      { body: Buffer.from(JSON.stringify({ size, allocated_size: 1, format: 'raw' })) });
-    await b.succeed(['images', 'copies', 'dense:1', 'all']);
-    await until('the replica is refused',
-      () => a.log.includes('image dense:1: this node refuses the replica'));
-    assert.equal(await hasReplica(a, { ref: 'dense:1' }), false);
-  });
-
 test('a sparse image fits even if only stock iroh has it', async (t) => {
   const [[a, b], iroh] = await Promise.all([startWithSecret(t, { args: [QUOTA] }, {}), Iroh035.start(t)]);
   const path = writeSparse(join(tempDir(t), 'disk.raw'), 48 * MIB, [[40 * MIB, randomBytes(DATA)]]);

@@ -15,7 +15,6 @@ import {
 } from '../lib/imports.mjs';
 import { PASSWORD } from '../lib/login.mjs';
 import { fileScope } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
 
 const options = { skip: noNginx };
 const scope = fileScope();
@@ -140,13 +139,18 @@ test('credentials and queries are kept only until the import ends', options, asy
   }
 });
 
-test('the origin that a neighbour has recorded is not trusted', options, async (t) => {
-  const [neighbour, node] = await Promise.all([0, 1].map(() => startNode(t, { args: [LISTED] })));
-  const url = nginx.put('trusted.raw', 'as the neighbour claims');
-  await untilEnded(neighbour, await startImport(neighbour, 'trusted/1', { url }));
-  await node.connect(neighbour.peer);
-  await until('the version arrives', async () => (await node.call('GET', '/api/v1/images/trusted/1')).status === 200);
-  nginx.put('trusted.raw', 'the real content');
-  const ended = await untilEnded(node, await startImport(node, 'trusted/1', { url }));
-  assert.match(ended.error.detail, /already exists with different content/);
+test('without a cluster, only the origin that the node itself has recorded is trusted', options, async (t) => {
+  const node = await startNode(t, { args: [LISTED] });
+  /** Import a version again, whose entry claims the URL for other content than the URL has. */
+  async function importAgain(name, query) {
+    const url = nginx.put(`${name}.raw`, `the real content of ${name}`);
+    const { hash, size } = await node.addBytes(Buffer.from(`as recorded for ${name}`));
+    await node.api('PUT', `/docs/image-catalogue/entries/${encodeURIComponent(`image/${name}/1/${hash}/`)}${query}`,
+      { body: JSON.stringify({ size, format: 'raw', origin: { url, redacted: false, unpack: true } }) });
+    return untilEnded(node, await startImport(node, `${name}/1`, { url }));
+  }
+  assert.equal((await importAgain('own', '')).state, 'completed');
+  // Up to 0.9.0, a neighbour could write such an entry.
+  const { id: author } = await node.api('POST', '/authors', { json: {} });
+  assert.match((await importAgain('foreign', `?author=${author}`)).error.detail, /already exists with different content/);
 });
