@@ -109,7 +109,7 @@ describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
     const hint = (query) => shell.expect(`curl -sS "$A/tags/absent/content${query}" | jq -er .hint`);
     assert.match(await hint('?fetch=peers'), /ticket/);
     await shell.expect('firn cluster new');
-    assert.doesNotMatch(await hint('?fetch=peers'), /Without a cluster/);
+    assert.doesNotMatch(await hint('?fetch=peers'), /not in a cluster/);
   });
 
   for (const isRemote of [false, true]) {
