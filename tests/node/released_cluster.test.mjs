@@ -13,6 +13,7 @@ import { gunzipSync } from 'node:zlib';
 import { code, lines, succeed } from './lib/cli.mjs';
 import { startNode } from './lib/cluster.mjs';
 import { lacking } from './lib/installed.mjs';
+import { readBlobTicket } from './lib/iroh_wire.mjs';
 import { asOwner, clientAtMedia, clockAt, mountsMissing, releasedData, unpackReleased, UNSHARE_MOUNTS } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { listen } from './lib/server.mjs';
@@ -441,8 +442,13 @@ class Archive090 {
     for (const name of names) await scoped(async (scope) => this.checkAlone(...await this.start(scope, name)));
     await scoped(async (scope) => {
       const [x, ...nodes] = await this.start(scope, `x${names}`);
-      for (const [ticket, hash] of nodes.flatMap(({ stored }) => Object.entries(stored.tickets)))
-        await this.checkDownload(x, ticket, hash);
+      for (const node of nodes) {
+        for (const [ticket, hash] of Object.entries(node.stored.tickets)) {
+          // Under the former default rule, p recorded no shares. This is the documented upgrade step.
+          if (node.id === this.data.p.id) await node.succeed(['ticket', readBlobTicket(ticket).hash]);
+          await this.checkDownload(x, ticket, hash);
+        }
+      }
       await checkTogether(nodes, x);
     });
     this.seconds = 360 * 86_400;

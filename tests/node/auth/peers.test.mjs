@@ -113,7 +113,7 @@ const MATRIX = {
 };
 
 async function startMode(t, mode) {
-  const outsider = await start(t, randomUUID());
+  const outsider = await start(t, mode === 'no cluster' ? '' : randomUUID());
   if (mode === 'member list') {
     const [host, member, removed] = await startMembers(t, 2);
     await host.quiet('cluster', 'remove', removed.id);

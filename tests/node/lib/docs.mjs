@@ -13,15 +13,16 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { HttpError } from './firnd.mjs';
 import { BULK_MS } from './iroh.mjs';
-import { base32, cat, unbase32, unhex } from './iroh_wire.mjs';
+import { base32, cat, sized, unbase32, unhex } from './iroh_wire.mjs';
 import { storedEntries, untilValueStored } from './stored.mjs';
 import { until } from './wait.mjs';
 
 const API = '/api/v1';
 
-/** A ticket with the addresses of `ticket`: for reading the document `id`, or for writing with the `secret`. Both are in hex. */
+/** A ticket with the addresses of the read-only `ticket`: for reading the document `id`, or for writing with the `secret`. Both are in hex. */
 export const ticketWith = (ticket, { id, secret }) =>
-  `doc${base32(cat([0, secret ? 0 : 1], unhex(secret ?? id), unbase32(ticket.slice('doc'.length)).subarray(34)))}`;
+  `doc${base32(cat([0], secret ? cat([0], sized(unhex(secret))) : cat([1], unhex(id)),
+    unbase32(ticket.slice('doc'.length)).subarray(34)))}`;
 
 export class FirnDoc {
   /** `name`: as it is called on this node. */

@@ -110,21 +110,22 @@ test('a damaged member list and an invitation are errors, and an unused setting 
   await assert.rejects(Embedded.replace(scope, host), /\/cluster/);
 }));
 
-test('the documents of a daemon without a cluster stay closed beyond the local network', { skip: netnsMissing() },
-  () => scoped(async (scope) => {
-    const hosts = [await Netns.create(scope, 'a'), await Netns.create(scope, 'b')];
-    await Netns.cable(hosts[0], hosts[1], { network: '192.0', subnet: 2 });
-    const host = await startNode(scope, { ns: hosts[0] });
-    await host.succeed(['docs', 'set', 'cluster-config', 'motd', 'private']);
-    const ticket = await host.quiet('docs', 'share', 'cluster-config');
-    await host.stop();
-    await Embedded.open(scope, host.dir, [`p2p.listen=${host.p2p[0]}`], hosts[0]);
+test('a program without a cluster serves only what it has shared, and a ticket does not widen its rule', () => scoped(async (scope) => {
+  const [host, outsider] = await startNodes(scope, ['host', 'outsider'], options);
+  const [secret, shared, later] = await Promise.all([1, 2, 3].map(() => addFile(host)));
+  const program = await Embedded.replace(scope, host);
+  await program.run(`ticket ${shared}`);
+  assert.deepEqual([await downloads(outsider, host, secret), await downloads(outsider, host, shared)], [false, true]);
+  await assert.rejects(program.run('share cluster-config'), /stays on this node/);
+  await program.close();
 
-    const distant = await Embedded.open(scope, tempDir(scope), [], hosts[1]);
-    await distant.run(`join joined ${ticket}`);
-    await untilAudited(host, 'readDocument');
-    await assert.rejects(distant.run('get joined motd'), /no such key/);
-  }));
+  const limited = await Embedded.open(scope, host.dir, [`p2p.listen=${host.p2p[0]}`, 'access.peers=members']);
+  await limited.run(`ticket ${later}`);
+  assert.equal(await downloads(outsider, host, later), false);
+  await limited.close();
+  await host.restart();
+  assert.deepEqual((await host.api('GET', '/access')).tickets.map(({ id, expires }) => [id, expires]), [[shared, null]]);
+}));
 
 test('programs with a secret find each other through Avahi', { skip: netnsMissing({ avahi: true }) },
   () => scoped(async (scope) => {

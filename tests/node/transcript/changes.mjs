@@ -51,4 +51,9 @@ export const CHANGES = [
     upgrade: 'Read the key first, or send If-Match, to learn whether it exists.',
     steps: { 'atlas: firn docs rm secrets password': ['exit: 4 -> 0'] },
   },
+  {
+    reason: 'A cluster ignores the writes of guests to its documents, so such a ticket promised what did not happen.',
+    upgrade: 'Share the document without --write, or share a document of your own.',
+    steps: { 'cedar: firn docs share -q --write metadata': ['exit: 0 -> 1'] },
+  },
 ];

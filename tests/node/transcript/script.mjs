@@ -261,7 +261,7 @@ async function cleanUp({ birch, cedar }) {
   await cedar.run('firn docs rm --prefix queue "" && firn docs ls queue');
   await birch.until('/docs/queue/entries', ({ items }) => items.length === 0);
   await cedar.run('firn docs share -q --write metadata', { save: 'METADATA_TICKET' });
-  await cedar.prepare('firn shares --revoke metadata');
+  await cedar.prepare('firn docs share -q metadata && firn shares --revoke metadata');
 }
 
 /** A key that is a prefix of another one has an auxiliary author. @param {Hosts} hosts */
