@@ -36,11 +36,12 @@ test('the second node', { skip: missing }, async (t) => {
 
   await t.test('without a cluster, a refusal says to share the file or to form a cluster', async () => {
     await birch.connect(atlas.peer);
+    await until('birch knows atlas', async () => (await birch.peerNamed(atlas.id))?.name === 'atlas');
     await goTo(page, 'Transfers');
     await fetchByName('motd.txt');
     await shows('.form-error', /is not in a cluster.*Share the file.*form a cluster/s);
     await fetchByName((await atlas.api('GET', '/files?q=motd')).items[0].hash);
-    await shows('main', /or shares it with this node.*Ask the sender to share the file, or form a cluster/s);
+    await shows('.form-error', /or shares it with this node.*Ask the sender to share the file, or form a cluster/s);
     await capture('refused');
     await goTo(page, 'Files');
     await page.getByRole('heading', { name: 'Files', exact: true }).waitFor();

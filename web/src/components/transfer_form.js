@@ -5,11 +5,12 @@ import {
   isPeer, parseParts, parseTime, rangesHint, recognise, splitPeers, timeHint,
 } from '../lib/input.js';
 import { parseSpeed, speedHint } from '../lib/limits.js';
+import { shareOrJoin } from '../lib/problems.js';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import { requestForName } from '../state/offers.js';
-import { transferChanged } from '../state/transfers.js';
+import { transferChanged, transfers } from '../state/transfers.js';
 import { Button, copy, FormErrorText, SpeedField, withText } from './controls.js';
 import { PrioritySelect } from './transfers.js';
 /** @import { FormError } from './controls.js' */
@@ -115,15 +116,24 @@ const MoreFields = ({ form, set }) => html`
     </div>
   </details>`;
 
+/**
+ * A refused transfer leaves the list of active ones at once, so the form reports it.
+ * @type {(id: string) => FormError | null}
+ */
+const refusalOf = (id) => (id && transfers.value?.find((it) => it.id === id)?.error?.code === 'not_found'
+  ? { message: 'No node has the file, or shares it with this node.', hint: shareOrJoin } : null);
+
 /** @param {{ isBare?: boolean }} props `isBare`: a title above it says what it is for */
 export function TransferForm({ isBare }) {
   const [form, setForm] = useState(nothing);
   const [error, setError] = useState(/** @type {FormError | null} */ (null));
+  const [startedId, setStartedId] = useState('');
   const [busy, setBusy] = useState(false);
   const kind = recognise(form.what).kind;
   /** @type {Set} */
   const set = (name) => (value) => {
     setForm((old) => ({ ...old, [name]: value }));
+    setStartedId('');
     setError(null);
   };
 
@@ -134,7 +144,9 @@ export function TransferForm({ isBare }) {
     if (wrong != null) return setError({ message: wrong });
     setBusy(true);
     try {
-      transferChanged(await call('POST', routes.transfers(), await resolved(body)));
+      const started = await call('POST', routes.transfers(), await resolved(body));
+      transferChanged(started);
+      setStartedId(started.id);
       setForm(nothing);
       setError(null);
     } catch (problem) {
@@ -177,6 +189,6 @@ export function TransferForm({ isBare }) {
         <button type="button" class="button curl" onClick=${copyCurl}
           title="Copy this request as a curl command">curl</button>
       </div>
-      <${FormErrorText} error=${error} id="fetch-error" />
+      <${FormErrorText} error=${error ?? refusalOf(startedId)} id="fetch-error" />
     </form>`;
 }
