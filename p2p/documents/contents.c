@@ -313,8 +313,10 @@ static enum err ask_transfer(struct content_want *w, const struct node_id *from)
 {
     struct contents *c = &w->doc->contents;
     struct node_addr at[ASKED_AT_ONCE + 1];
-    struct transfer_request rq = {
-        .hash = w->hash, .sources = at, .watch = &w->watch};
+    struct transfer_request rq = {.hash = w->hash,
+                                  .sources = at,
+                                  .is_tentative = true,
+                                  .watch = &w->watch};
     enum err e;
 
     if (c->transfers_len >= CONTENTS_TRANSFERS && list_is_empty(&w->waits))

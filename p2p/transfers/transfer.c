@@ -731,7 +731,10 @@ static void log_end(const struct transfer *t)
     /* The node is stopping. This end is not saved, so the transfer has not failed. */
     if (t->transfers->is_closing && t->err == ERR_CLOSED)
         return;
-    if (t->state == TRANSFER_FAILED)
+    if (t->is_tentative && t->err == ERR_NOT_FOUND)
+        log_debug(LOG_BLOBS, "transfer %" PRIu64 " of %s: %s", t->id, h,
+                  t->error);
+    else if (t->state == TRANSFER_FAILED)
         log_warn(LOG_BLOBS, "%stransfer %" PRIu64 " of %s: failed: %s",
                  log_request(t, request), t->id, h, t->error);
     else

@@ -122,6 +122,9 @@ struct transfer_request {
      * at once with ERR_NO_SPACE if it does not fit. */
     bool checks_space;
     bool skips_search; /* for other sources; not saved across a restart */
+    /* The sources may not have the blob yet, and the owner will try again. ERR_NOT_FOUND then causes
+     * no warning. Not saved across a restart. */
+    bool is_tentative;
     /* A restart cancels the transfer, because its owner must first decide whether it is needed. */
     bool is_transient;
     /* A user has given only the hash, so the search may reveal it to non-members. Ignored if there
@@ -170,6 +173,7 @@ struct transfer_info {
     struct hash hash;
     bool is_sequence;
     enum transfer_state state;
+    bool is_tentative; /* see transfer_request */
     bool size_known;
     uint64_t size;          /* content bytes in all, children included as far
                                 as known */

@@ -155,6 +155,7 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .hash = t->hash,
         .is_sequence = t->is_sequence,
         .state = t->state,
+        .is_tentative = t->is_tentative,
         .size_known = t->size_known,
         .size = t->size,
         .bytes_done = t->shown,

@@ -121,6 +121,7 @@ struct transfer {
     uint64_t expected_size;        /* of the request; only reported */
     bool is_name_due;      /* of the request; the end waits for its commit */
     bool skips_search;     /* see transfer_request */
+    bool is_tentative;     /* the same */
     bool is_transient;     /* see transfer_request */
     bool is_bare_hash;     /* the same */
     bool is_background;    /* see background.h */

@@ -524,6 +524,7 @@ static enum err fill_transfer(struct transfer *t,
     t->is_base_optional = rq->is_base_optional;
     t->checks_space = rq->checks_space;
     t->skips_search = rq->skips_search;
+    t->is_tentative = rq->is_tentative;
     t->is_transient = rq->is_transient;
     t->is_bare_hash = rq->is_bare_hash && rq->sources_len == 0;
     if (t->has_base)

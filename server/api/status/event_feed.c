@@ -321,13 +321,17 @@ static void on_store_change(enum store_change change, const struct hash *h,
 
 /* ---- the other modules --------------------------------------------------*/
 
-/* A client has tried to read a hash that no node knows, which is not a fault of this node. The
- * downloads of holds also fill the cache, but have a lower priority or a deadline. */
+/* A tentative transfer came too early, or a client has tried to read a hash that no node knows. Neither
+ * is a fault of this node. The downloads of holds also fill the cache, but have a lower priority or a deadline. */
 static bool is_miss(const struct daemon *d, const struct transfer_info *t)
 {
-    return t->err == ERR_NOT_FOUND && t->keep == TRANSFER_KEEP_CACHE &&
-           t->priority == PRIORITY_HIGH && t->deadline_ms == 0 &&
-           t->import == NULL && !t->size_known && d->fleet->images != NULL &&
+    if (t->err != ERR_NOT_FOUND)
+        return false;
+    if (t->is_tentative)
+        return true;
+    return t->keep == TRANSFER_KEEP_CACHE && t->priority == PRIORITY_HIGH &&
+           t->deadline_ms == 0 && t->import == NULL && !t->size_known &&
+           d->fleet->images != NULL &&
            catalogue_find_hash(d->fleet->images, &t->hash) == NULL;
 }
 
@@ -436,22 +440,27 @@ static bool is_sync_fault(const struct doc_sync_peer *sync)
     return sync->error[0] != '\0' && !sync->was_withheld;
 }
 
-/* A change of the cluster ends the syncs of the former system documents, so their errors no longer
- * matter. `doc` may be NULL. */
+/* The errors of former system documents do not matter. `doc` may be NULL. */
 static void note_sync_fault(struct event_feed *f, const struct doc_event *e,
                             const struct doc *doc, const struct doc_info *info)
 {
-    const struct node *n = f->daemon->node;
-    bool is_changing = docs_is_changing(n->docs);
+    bool is_changing = docs_is_changing(f->daemon->node->docs);
 
-    if (is_changing && f->is_sync_fault_shared)
-        diag_forget(f->daemon->diag, DIAG_DOC_SYNCS);
     if (e->news != DOC_SYNC_FINISHED || !is_sync_fault(e->sync) ||
         (is_changing && info->is_shared) ||
         (doc != NULL && doc_is_of_former_cluster(doc)))
         return;
     f->is_sync_fault_shared = info->is_shared;
     diag_told(f->daemon->diag, DIAG_DOC_SYNCS, e->sync->error);
+}
+
+/* The syncs of the former system documents have ended. */
+static void on_cluster_changed(void *arg)
+{
+    struct event_feed *f = arg;
+
+    if (f->is_sync_fault_shared)
+        diag_forget(f->daemon->diag, DIAG_DOC_SYNCS);
 }
 
 static void on_doc(const struct doc_event *e, void *arg)
@@ -483,7 +492,8 @@ void event_feed_start(struct event_feed *f, struct daemon *daemon,
     f->docs = docs;
     store_listen(n->store, on_store_change, f);
     transfer_listen(n->transfers, on_transfer, f);
-    f->listener = (struct docs_listener){.fn = on_doc, .arg = f};
+    f->listener = (struct docs_listener){
+        .fn = on_doc, .cluster_changed = on_cluster_changed, .arg = f};
     docs_listen(n->docs, &f->listener);
     if (n->peers != NULL)
         peers_listen(n->peers, on_peer, f);
