@@ -98,6 +98,8 @@ struct doc_access {
     bool is_shared; /* the document is one of the cluster's */
     /* A ticket that this node has used, or a caller of doc_sync(), has named the peer. */
     bool is_chosen;
+    bool
+        is_hypothetical; /* the peer has requested nothing, so the result must have no effects */
 };
 
 struct docs_config {

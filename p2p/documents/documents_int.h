@@ -229,6 +229,8 @@ bool members_skips_gossip(const struct doc *doc, const struct node_id *id);
 /* Ask docs_config.may_access. For `is_chosen` see struct doc_access. */
 bool members_may_read(const struct doc *doc, const struct node_id *peer,
                       bool is_chosen);
+/* Would the peer be allowed to read? It has not asked, so a refusal is not reported. */
+bool members_may_contact(const struct doc *doc, const struct node_id *peer);
 bool members_may_write(const struct doc *doc, const struct node_id *peer);
 
 void members_clear(struct docs *d);

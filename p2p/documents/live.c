@@ -18,8 +18,6 @@
 #include "gossip/gossip.h"
 #include "store/doc_receipts.h"
 
-#define NEIGHBORS_MAX 8 /* of gossip, at most */
-
 struct announcement {
     struct hash hash;
     enum live_note note;
@@ -49,15 +47,15 @@ static bool has_neighbors(const struct doc *doc)
 
 /* Neighbours that are no members of the cluster, and so may be stock iroh. */
 static size_t list_strangers(const struct doc *doc,
-                             struct node_id out[static NEIGHBORS_MAX])
+                             struct node_id out[static GOSSIP_MAX_NEIGHBORS])
 {
-    struct node_id at[NEIGHBORS_MAX];
-    size_t found = 0,
-           len = doc->live.topic != NULL
-                     ? gossip_neighbors(doc->live.topic, at, NEIGHBORS_MAX)
-                     : 0;
+    struct node_id at[GOSSIP_MAX_NEIGHBORS];
+    size_t found = 0, len = doc->live.topic != NULL
+                                ? gossip_neighbors(doc->live.topic, at,
+                                                   GOSSIP_MAX_NEIGHBORS)
+                                : 0;
 
-    for (size_t i = 0; i < len && i < NEIGHBORS_MAX; i++)
+    for (size_t i = 0; i < len; i++)
         if (map_get(&doc->docs->members, &at[i]) == NULL)
             out[found++] = at[i];
     return found;
@@ -65,7 +63,7 @@ static size_t list_strangers(const struct doc *doc,
 
 bool live_has_strangers(const struct doc *doc)
 {
-    struct node_id at[NEIGHBORS_MAX];
+    struct node_id at[GOSSIP_MAX_NEIGHBORS];
 
     return list_strangers(doc, at) > 0;
 }
@@ -302,6 +300,19 @@ static bool is_welcome(const struct node_id *peer, void *arg)
     return members_may_read(arg, peer, partners_is_origin(arg, peer));
 }
 
+/* A node that has only joined a document keeps to the nodes of its ticket, and to members. */
+static bool may_contact(const struct node_id *peer, void *arg)
+{
+    return members_may_contact(arg, peer);
+}
+
+static bool is_guest(const struct node_id *peer, void *arg)
+{
+    const struct doc *doc = arg;
+
+    return map_get(&doc->docs->members, peer) == NULL;
+}
+
 static bool may_publish(const struct node_id *peer, void *arg)
 {
     return members_may_write(arg, peer);
@@ -350,6 +361,8 @@ static bool may_send(const struct node_id *peer, struct slice content,
 }
 
 static const struct gossip_ops topic_ops = {.is_welcome = is_welcome,
+                                            .may_contact = may_contact,
+                                            .is_guest = is_guest,
                                             .may_publish = may_publish,
                                             .may_send = may_send,
                                             .gets_recent = gets_recent,
@@ -895,7 +908,7 @@ void resync_entry(struct doc *doc, const struct doc_entry *e)
 bool resync_look(struct doc *doc)
 {
     struct resync *s = &doc->resync;
-    struct node_id at[NEIGHBORS_MAX];
+    struct node_id at[GOSSIP_MAX_NEIGHBORS];
     size_t len;
     uint64_t now = loop_now_ms(doc->docs->cfg.loop);
 

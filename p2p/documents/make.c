@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "documents/documents_int.h"
 #include "documents/ticket.h"
+#include "gossip/gossip.h"
 
 /* ---- making ------------------------------------------------------------*/
 
@@ -381,6 +382,9 @@ enum err doc_share(const struct doc *doc, bool may_write,
     doc_ticket_format(t, *out);
     doc_ticket_wipe(t);
     free(t);
+    /* Until now, this node may have ignored the other guests of its sharer. */
+    if (doc->live.topic != NULL)
+        gossip_rejoin(doc->live.topic);
     return ERR_OK;
 }
 

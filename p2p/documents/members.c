@@ -145,6 +145,14 @@ bool members_may_read(const struct doc *doc, const struct node_id *peer,
         doc, (struct doc_access){.peer = peer, .is_chosen = is_chosen});
 }
 
+bool members_may_contact(const struct doc *doc, const struct node_id *peer)
+{
+    return may_access(
+        doc, (struct doc_access){.peer = peer,
+                                 .is_chosen = partners_is_origin(doc, peer),
+                                 .is_hypothetical = true});
+}
+
 /* See free_name(). */
 bool doc_is_of_former_cluster(const struct doc *doc)
 {

@@ -15,6 +15,8 @@
 #include "gossip/gossip_int.h"
 #include "quic/conn.h"
 
+_Static_assert(GOSSIP_MAX_NEIGHBORS == VIEWS_NEIGHBORS, "the same limit");
+
 /* Our own addresses are looked up again after this time. */
 #define OWN_MS 10000
 
@@ -152,7 +154,7 @@ static bool has_neighbor(const struct plumtree_neighbor *at, size_t len,
 /* A neighbour that left and came back in the meantime is reported as both. */
 static void notify_user(struct gossip_topic *t)
 {
-    struct plumtree_neighbor was[VIEWS_ACTIVE], is[VIEWS_ACTIVE];
+    struct plumtree_neighbor was[VIEWS_NEIGHBORS], is[VIEWS_NEIGHBORS];
     size_t was_len = t->told_len, is_len = topic_core_neighbors(&t->core, is);
 
     memcpy(was, t->told, sizeof was);
@@ -170,7 +172,7 @@ static void notify_user(struct gossip_topic *t)
 
 static bool is_user_informed(const struct gossip_topic *t)
 {
-    struct plumtree_neighbor is[VIEWS_ACTIVE];
+    struct plumtree_neighbor is[VIEWS_NEIGHBORS];
     size_t len = topic_core_neighbors(&t->core, is);
 
     for (size_t i = 0; i < len; i++)
@@ -294,6 +296,22 @@ static void deliver_message(struct gossip_topic *t, const struct node_id *from)
         t->ops->received(t, &m, t->arg);
 }
 
+/* Remove the names of peers that this node may not contact. False: the message is about such a peer. */
+static bool filter_names(const struct gossip_topic *t, struct topic_msg *m)
+{
+    size_t kept = 0;
+
+    if (t->ops->may_contact == NULL)
+        return true;
+    if (m->kind == MSG_SHUFFLE && !t->ops->may_contact(&m->origin, t->arg))
+        return false;
+    for (size_t i = 0; i < m->peers_len; i++)
+        if (t->ops->may_contact(&m->peers[i].id, t->arg))
+            m->peers[kept++] = m->peers[i];
+    m->peers_len = kept;
+    return m->kind != MSG_FORWARD_JOIN || kept > 0;
+}
+
 enum err topic_receive(struct gossip_topic *t, const struct node_id *from,
                        const struct slice *bytes)
 {
@@ -310,6 +328,10 @@ enum err topic_receive(struct gossip_topic *t, const struct node_id *from,
     if (m.kind == MSG_GOSSIP && t->ops->may_send != NULL &&
         !t->ops->may_send(from, m.content, t->arg))
         return ERR_OK;
+    if (!filter_names(t, &m))
+        return ERR_OK;
+    e.is_guest = m.kind == MSG_JOIN && t->ops->is_guest != NULL &&
+                 t->ops->is_guest(from, t->arg);
     if (m.kind == MSG_GOSSIP)
         weigh_content(t, &e);
     topic_step(t, &e);
@@ -356,6 +378,12 @@ void gossip_remove_peer(struct gossip_topic *t, const struct node_id *peer)
     topic_step(t, &(struct topic_event){.kind = TOPIC_REMOVE, .peer = peer});
 }
 
+void gossip_rejoin(struct gossip_topic *t)
+{
+    if (t->core.views.role == VIEWS_OPEN)
+        topic_step(t, &(struct topic_event){.kind = TOPIC_REJOIN});
+}
+
 void gossip_set_role(struct gossip_topic *t, enum gossip_role role)
 {
     static const enum views_role roles[] = {[GOSSIP_OPEN] = VIEWS_OPEN,
@@ -395,7 +423,7 @@ void gossip_forget_peers(struct gossip_topic *t,
 size_t gossip_neighbors(const struct gossip_topic *t, struct node_id *out,
                         size_t max)
 {
-    struct plumtree_neighbor at[VIEWS_ACTIVE];
+    struct plumtree_neighbor at[VIEWS_NEIGHBORS];
     size_t len = topic_core_neighbors(&t->core, at);
 
     for (size_t i = 0; i < len && i < max; i++)

@@ -31,6 +31,7 @@ struct loop;
 
 #define GOSSIP_TOPIC_LEN 32
 #define GOSSIP_MAX_CONTENT 4023 /* bytes; fits in a frame of every release */
+#define GOSSIP_MAX_NEIGHBORS 64 /* of a topic, including its guests */
 #define GOSSIP_PROTOCOLS 2
 
 struct gossip_config {
@@ -78,6 +79,12 @@ struct gossip_ops {
     /* May this peer take part? If not, its messages are
      * ignored. Must not call gossip functions. NULL: all peers may. */
     bool (*is_welcome)(const struct node_id *peer, void *arg);
+    /* May this node contact a peer that a neighbour has named? If not, the name is ignored. Must
+     * not call gossip functions. NULL: it may contact all. */
+    bool (*may_contact)(const struct node_id *peer, void *arg);
+    /* Is this joining peer a guest, which other peers may refuse? A guest becomes a neighbour in
+     * addition to the usual five. Must not call gossip functions. NULL: no peer is. */
+    bool (*is_guest)(const struct node_id *peer, void *arg);
     /* May this peer publish messages, or forward those of others? If not, it only
      * receives. Must not call gossip functions. NULL: all peers may. */
     bool (*may_publish)(const struct node_id *peer, void *arg);
@@ -119,6 +126,10 @@ ERR_RESULT enum err gossip_add_peer(struct gossip_topic *t,
 
 /* Undo gossip_add_peer(). The peer stays a neighbour if it is one. */
 void gossip_remove_peer(struct gossip_topic *t, const struct node_id *peer);
+
+/* Ask the given neighbours to introduce this node to other peers again, because
+ * `may_contact` now permits more of them. No effect in a role other than GOSSIP_OPEN. */
+void gossip_rejoin(struct gossip_topic *t);
 
 /* Topics with the same peers can have the same neighbours, and so share their connections. The
  * user adds the peers to all of these topics, makes one of them the leader, and calls

@@ -101,8 +101,8 @@ static bool is_welcome(const struct gossip_topic *t,
 
 void gossip_check_neighbors(struct gossip_topic *t)
 {
-    struct node_id at[VIEWS_ACTIVE];
-    size_t len = gossip_neighbors(t, at, VIEWS_ACTIVE);
+    struct node_id at[VIEWS_NEIGHBORS];
+    size_t len = gossip_neighbors(t, at, VIEWS_NEIGHBORS);
 
     for (size_t i = 0; i < len; i++) {
         struct contact *c = map_get(&t->g->contacts, &at[i]);

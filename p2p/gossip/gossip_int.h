@@ -51,12 +51,12 @@ struct gossip_topic {
     uint64_t armed_ms; /* what it is set to; UINT64_MAX: nothing */
     struct list given; /* addresses from gossip_add_peer() */
     /* Peers that the core holds although there was no memory for a contact. */
-    struct node_id unheld[VIEWS_ACTIVE + VIEWS_ASKED];
+    struct node_id unheld[VIEWS_NEIGHBORS + VIEWS_ASKED];
     size_t unheld_len;
     bool is_left;
     struct defer notify;
     /* The neighbours as the user knows them. */
-    struct plumtree_neighbor told[VIEWS_ACTIVE];
+    struct plumtree_neighbor told[VIEWS_NEIGHBORS];
     size_t told_len;
 };
 

@@ -329,7 +329,7 @@ void topic_act_send(struct topic_acts *a, const struct node_id *peer,
 
 bool topic_acts_has_room(const struct topic_acts *a)
 {
-    return a->len < TOPIC_ACTS_MAX / 2 && a->bytes.len < TOPIC_ACTS_BYTES / 2;
+    return a->len < CONTACT_QUEUE && a->bytes.len < TOPIC_ACTS_BYTES / 2;
 }
 
 void topic_act_send_again(struct topic_acts *a, const struct node_id *peer)

@@ -41,6 +41,10 @@
 #define VIEWS_PASSIVE 30
 #define VIEWS_KNOWN 32
 
+/* Further neighbours that are guests (views.h), and all neighbours together. */
+#define VIEWS_GUESTS 59
+#define VIEWS_NEIGHBORS (VIEWS_ACTIVE + VIEWS_GUESTS)
+
 /* Random hops of a ForwardJoin and of a Shuffle. */
 #define VIEWS_WALK 6
 
@@ -147,7 +151,7 @@ struct topic_act {
 };
 
 /* More than a step needs; of requests there are at most TOPIC_ACTS_GRAFTS. */
-#define TOPIC_ACTS_MAX 128
+#define TOPIC_ACTS_MAX 256
 #define TOPIC_ACTS_BYTES (64u << 10)
 #define TOPIC_ACTS_GRAFTS 32
 

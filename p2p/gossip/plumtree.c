@@ -36,7 +36,7 @@ struct broadcast {
     uint16_t round;        /* hops to pass it on with */
     peer_bits unannounced; /* neighbours that do not know of it yet */
     peer_bits unsent;      /* neighbours whose queue was full */
-    /* Neighbours that announced it, in order, and the hops to them. */
+    /* The first neighbours that announced it, in order, and the hops to them. */
     uint8_t sources[VIEWS_ACTIVE];
     uint16_t rounds[VIEWS_ACTIVE];
     uint8_t sources_len;
@@ -209,17 +209,22 @@ static uint64_t broadcasts_clean_ms(const struct broadcasts *s)
 
 /* ---- the neighbours of a message ----------------------------------------*/
 
+static peer_bits place_bit(size_t place)
+{
+    return (peer_bits)1 << place;
+}
+
 /* The neighbour knows of the message: it was announced to it, or by it. */
 static void clear_unannounced(struct broadcast *b, size_t place)
 {
-    b->unannounced &= (peer_bits) ~(1u << place);
+    b->unannounced &= ~place_bit(place);
     if (b->unannounced == 0)
         list_remove(&b->to_announce);
 }
 
 static void clear_unsent(struct broadcast *b, size_t place)
 {
-    b->unsent &= (peer_bits) ~(1u << place);
+    b->unsent &= ~place_bit(place);
     if (b->unsent == 0)
         list_remove(&b->to_send);
 }
@@ -256,6 +261,8 @@ static void free_place(struct broadcasts *s, size_t place)
 
 static void add_source(struct broadcast *b, size_t place, uint16_t round)
 {
+    if (b->sources_len == VIEWS_ACTIVE)
+        return;
     for (size_t i = 0; i < b->sources_len; i++)
         if (b->sources[i] == place)
             return;
@@ -269,7 +276,7 @@ static peer_bits source_bits(const struct broadcast *b)
     peer_bits bits = 0;
 
     for (size_t i = 0; i < b->sources_len; i++)
-        bits |= (peer_bits)(1u << b->sources[i]);
+        bits |= place_bit(b->sources[i]);
     return bits;
 }
 
@@ -307,7 +314,7 @@ static void send_ihave(struct plumtree *t, size_t place,
     uint8_t items[TOPIC_MSG_HAVES * (HASH_SIZE + 3)];
     struct buf b = {.ptr = items, .cap = sizeof items, .max = sizeof items};
     struct topic_msg m = {.kind = MSG_IHAVE};
-    peer_bits bit = (peer_bits)(1u << place);
+    peer_bits bit = place_bit(place);
 
     LIST_FOREACH (it, tmp, &t->all.to_announce) {
         struct broadcast *of = LIST_ENTRY(it, struct broadcast, to_announce);
@@ -331,8 +338,9 @@ static void send_ihaves(struct plumtree *t, uint64_t now_ms,
 {
     if (list_is_empty(&t->all.to_announce) || t->announce_ms > now_ms)
         return;
-    for (size_t i = 0; i < VIEWS_ACTIVE; i++)
-        send_ihave(t, i, acts);
+    for (size_t i = 0; i < VIEWS_NEIGHBORS && topic_acts_has_room(acts); i++)
+        if (t->peers[i].is_there)
+            send_ihave(t, i, acts);
     t->announce_ms = now_ms + ANNOUNCE_MS;
 }
 
@@ -367,7 +375,7 @@ void plumtree_clear(struct plumtree *t)
 static struct plumtree_peer *find_peer(struct plumtree *t,
                                        const struct node_id *id)
 {
-    for (size_t i = 0; i < VIEWS_ACTIVE; i++)
+    for (size_t i = 0; i < VIEWS_NEIGHBORS; i++)
         if (t->peers[i].is_there && node_id_equal(&t->peers[i].id, id))
             return &t->peers[i];
     return NULL;
@@ -376,7 +384,7 @@ static struct plumtree_peer *find_peer(struct plumtree *t,
 /* 0 for NULL. */
 static peer_bits bit_of(const struct plumtree *t, const struct plumtree_peer *p)
 {
-    return p == NULL ? 0 : (peer_bits)(1u << (p - t->peers));
+    return p == NULL ? 0 : place_bit((size_t)(p - t->peers));
 }
 
 static bool has_stayed(const struct plumtree_peer *p,
@@ -395,17 +403,17 @@ static void add_peer(struct plumtree *t, uint64_t now_ms,
 
     while (t->peers[i].is_there)
         i++;
-    assert(i < VIEWS_ACTIVE);
+    assert(i < VIEWS_NEIGHBORS);
     t->peers[i] = (struct plumtree_peer){
         .is_there = true, .id = n->id, .since = n->since};
     if (t->gets_recent == NULL || t->gets_recent(&n->id, t->gets_recent_arg))
-        announce_recent(t, now_ms, (peer_bits)(1u << i));
+        announce_recent(t, now_ms, place_bit(i));
 }
 
 void plumtree_set_neighbors(struct plumtree *t, uint64_t now_ms,
                             const struct plumtree_neighbor *at, size_t len)
 {
-    for (size_t i = 0; i < VIEWS_ACTIVE; i++) {
+    for (size_t i = 0; i < VIEWS_NEIGHBORS; i++) {
         struct plumtree_peer *p = &t->peers[i];
 
         if (!p->is_there || has_stayed(p, at, len))
@@ -453,20 +461,20 @@ static peer_bits neighbor_bits(const struct plumtree *t, bool is_lazy)
 {
     peer_bits bits = 0;
 
-    for (size_t i = 0; i < VIEWS_ACTIVE; i++)
+    for (size_t i = 0; i < VIEWS_NEIGHBORS; i++)
         if (t->peers[i].is_there && t->peers[i].is_lazy == is_lazy)
-            bits |= (peer_bits)(1u << i);
+            bits |= place_bit(i);
     return bits;
 }
 
 static peer_bits lazy_bits(const struct plumtree *t, peer_bits but)
 {
-    return neighbor_bits(t, true) & (peer_bits)~but;
+    return neighbor_bits(t, true) & ~but;
 }
 
 static peer_bits eager_bits(const struct plumtree *t, peer_bits but)
 {
-    return neighbor_bits(t, false) & (peer_bits)~but;
+    return neighbor_bits(t, false) & ~but;
 }
 
 static void send_to(const struct plumtree *t, const struct topic_msg *m,
@@ -474,8 +482,8 @@ static void send_to(const struct plumtree *t, const struct topic_msg *m,
 {
     bool is_first = true;
 
-    for (size_t i = 0; i < VIEWS_ACTIVE; i++) {
-        if ((peers & 1u << i) == 0)
+    for (size_t i = 0; i < VIEWS_NEIGHBORS; i++) {
+        if ((peers & place_bit(i)) == 0)
             continue;
         if (is_first)
             topic_act_send(acts, &t->peers[i].id, m);

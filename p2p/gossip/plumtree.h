@@ -14,8 +14,8 @@
 #include "gossip/gossip_wire.h"
 
 /* A set of neighbours: a bit for each place in plumtree.peers. */
-typedef uint8_t peer_bits;
-_Static_assert(VIEWS_ACTIVE <= 8, "a bit for each neighbour");
+typedef uint64_t peer_bits;
+_Static_assert(VIEWS_NEIGHBORS <= 64, "a bit for each neighbour");
 
 struct plumtree_peer {
     bool is_there;
@@ -39,7 +39,7 @@ struct broadcasts {
 };
 
 struct plumtree {
-    struct plumtree_peer peers[VIEWS_ACTIVE];
+    struct plumtree_peer peers[VIEWS_NEIGHBORS];
     struct broadcasts all;
     uint64_t announce_ms; /* when to send the next IHaves */
     /* As gossip_ops.gets_recent. The owner may set it after plumtree_init(). */

@@ -15,8 +15,9 @@ void topic_core_clear(struct topic_core *c)
     plumtree_clear(&c->tree);
 }
 
-size_t topic_core_neighbors(const struct topic_core *c,
-                            struct plumtree_neighbor out[static VIEWS_ACTIVE])
+size_t
+topic_core_neighbors(const struct topic_core *c,
+                     struct plumtree_neighbor out[static VIEWS_NEIGHBORS])
 {
     size_t len = 0;
 
@@ -38,7 +39,7 @@ static bool is_for_tree(const struct topic_event *e)
 
 static void update_tree(struct topic_core *c, uint64_t now_ms)
 {
-    struct plumtree_neighbor at[VIEWS_ACTIVE];
+    struct plumtree_neighbor at[VIEWS_NEIGHBORS];
 
     plumtree_set_neighbors(&c->tree, now_ms, at, topic_core_neighbors(c, at));
 }
@@ -46,7 +47,9 @@ static void update_tree(struct topic_core *c, uint64_t now_ms)
 static void on_message(struct topic_core *c, uint64_t now_ms,
                        const struct topic_event *e, struct topic_acts *acts)
 {
-    if (e->msg->kind < MSG_GOSSIP)
+    if (e->is_guest)
+        views_take_guest(&c->views, now_ms, e->peer, e->msg, acts);
+    else if (e->msg->kind < MSG_GOSSIP)
         views_take(&c->views, now_ms, e->peer, e->msg, acts);
     else
         plumtree_take(&c->tree, now_ms, e->peer, e->msg, e->worth, acts);
@@ -83,6 +86,9 @@ void topic_core_step(struct topic_core *c, uint64_t now_ms,
         break;
     case TOPIC_FORGET:
         views_forget(&c->views, now_ms, e->peer, acts);
+        break;
+    case TOPIC_REJOIN:
+        views_rejoin(&c->views, acts);
         break;
     case TOPIC_CONNECTED:
         views_connected(&c->views, now_ms, e->peer);
@@ -136,12 +142,12 @@ uint64_t topic_core_next_ms(const struct topic_core *c)
 
 void topic_core_check(const struct topic_core *c)
 {
-    struct plumtree_neighbor at[VIEWS_ACTIVE];
+    struct plumtree_neighbor at[VIEWS_NEIGHBORS];
     size_t len = topic_core_neighbors(c, at), there = 0;
 
     views_check(&c->views);
     plumtree_check(&c->tree);
-    for (size_t i = 0; i < VIEWS_ACTIVE; i++)
+    for (size_t i = 0; i < VIEWS_NEIGHBORS; i++)
         there += c->tree.peers[i].is_there;
     assert(there == len);
 }

@@ -33,6 +33,7 @@ enum topic_event_kind {
     TOPIC_REMOVE,    /* `peer`: views_remove() */
     TOPIC_PREFER,    /* `peer`, `is_preferred`: views_prefer() */
     TOPIC_FORGET,    /* `peer`: views_forget() */
+    TOPIC_REJOIN,    /* views_rejoin() */
     TOPIC_CONNECTED, /* `peer`: the connection to a held peer is open */
     TOPIC_LOST,      /* `peer`: it ended or could not be opened; `is_orderly`:
                         the peer closed it */
@@ -47,6 +48,7 @@ struct topic_event {
     const struct node_id *peer;
     bool is_orderly;
     bool is_preferred;
+    bool is_guest; /* of a MSG_JOIN: views_take_guest() */
     const struct topic_msg *msg;
     enum plumtree_worth worth; /* from plumtree_weigh() */
 };
@@ -68,8 +70,9 @@ void topic_core_not_sent(struct topic_core *c, uint64_t now_ms,
 uint64_t topic_core_next_ms(const struct topic_core *c);
 
 /* The neighbours; returns how many. */
-size_t topic_core_neighbors(const struct topic_core *c,
-                            struct plumtree_neighbor out[static VIEWS_ACTIVE]);
+size_t
+topic_core_neighbors(const struct topic_core *c,
+                     struct plumtree_neighbor out[static VIEWS_NEIGHBORS]);
 
 /* Aborts when an invariant of README.md does not hold. */
 void topic_core_check(const struct topic_core *c);

@@ -65,7 +65,7 @@ static const size_t room[MEMBER_STATES] = {
     [MEMBER_KNOWN] = VIEWS_KNOWN,
     [MEMBER_PASSIVE] = VIEWS_PASSIVE,
     [MEMBER_ASKED] = VIEWS_ASKED,
-    [MEMBER_ACTIVE] = VIEWS_ACTIVE,
+    [MEMBER_ACTIVE] = VIEWS_NEIGHBORS,
 };
 
 static uint64_t random_below(struct views *v, uint64_t below)
@@ -121,6 +121,8 @@ static void set_state(struct views_step *s, struct member *m,
 
     s->v->count[m->state]--;
     s->v->count[state]++;
+    s->v->guests -= m->is_guest;
+    m->is_guest = false;
     m->state = state;
     if (was_held != is_held(state))
         topic_act_hold(s->acts, &m->id, !was_held);
@@ -321,9 +323,15 @@ static void ask_to_join(struct views_step *s, struct member *m)
     topic_act_send(s->acts, &m->id, &join);
 }
 
+/* The neighbours without the guests. */
+static size_t count_regular(const struct views *v)
+{
+    return v->count[MEMBER_ACTIVE] - v->guests;
+}
+
 static size_t count_free(const struct views *v)
 {
-    size_t have = v->count[MEMBER_ACTIVE] + v->count[MEMBER_ASKED];
+    size_t have = count_regular(v) + v->count[MEMBER_ASKED];
 
     return have < VIEWS_ACTIVE ? VIEWS_ACTIVE - have : 0;
 }
@@ -332,9 +340,9 @@ static size_t count_free(const struct views *v)
  * priority, which nobody refuses, so it does not wait for FULL_MS. */
 static uint64_t ready_ms(const struct views *v, const struct member *m)
 {
-    if (v->count[MEMBER_ACTIVE] == 0)
+    if (count_regular(v) == 0)
         return m->is_full ? m->at_ms - FULL_MS + PAUSE_MS : m->at_ms;
-    if (v->count[MEMBER_ACTIVE] >= ENOUGH && m->state == MEMBER_PASSIVE &&
+    if (count_regular(v) >= ENOUGH && m->state == MEMBER_PASSIVE &&
         m->at_ms < v->refill_ms)
         return v->refill_ms;
     return m->at_ms;
@@ -376,7 +384,7 @@ static int rank_candidate(const struct views *v, const struct member *m)
         return 0;
     if (m->is_given)
         return 2;
-    return m->state == MEMBER_PASSIVE || v->count[MEMBER_ACTIVE] == 0;
+    return m->state == MEMBER_PASSIVE || count_regular(v) == 0;
 }
 
 /* A random one among the best candidates that may be asked now; NULL: none. */
@@ -409,13 +417,18 @@ static void fill_places(struct views_step *s)
     if (v->role != VIEWS_OPEN) {
         /* With high priority again, two peers could displace each other endlessly. */
         while ((m = pick_candidate(s)) != NULL)
-            ask_neighbor(s, m, m->has_parted && v->count[MEMBER_ACTIVE] > 0);
+            ask_neighbor(s, m, m->has_parted && count_regular(v) > 0);
         return;
     }
     while (count_free(v) > 0 && can_ask(v) &&
-           (m = pick_ready(s, MEMBER_PASSIVE)) != NULL)
-        ask_neighbor(s, m, v->count[MEMBER_ACTIVE] > 0);
-    while (v->count[MEMBER_ACTIVE] == 0 && count_free(v) > 0 && can_ask(v) &&
+           (m = pick_ready(s, MEMBER_PASSIVE)) != NULL) {
+        /* Only a Join obtains a place for guests. */
+        if (count_regular(v) == 0 && m->is_given)
+            ask_to_join(s, m);
+        else
+            ask_neighbor(s, m, count_regular(v) > 0);
+    }
+    while (count_regular(v) == 0 && count_free(v) > 0 && can_ask(v) &&
            (m = pick_ready(s, MEMBER_KNOWN)) != NULL)
         ask_to_join(s, m);
 }
@@ -574,27 +587,40 @@ static void dismiss_neighbor(struct views_step *s, struct member *m)
     move_to_passive(s, m, true);
 }
 
+static bool is_regular(const struct member *m)
+{
+    return m->state == MEMBER_ACTIVE && !m->is_guest;
+}
+
 static struct member *pick_displaced(struct views *v)
 {
-    struct member *m = member_pick(v, MEMBER_ACTIVE, NULL, NULL);
+    struct member *m = NULL;
+    uint64_t seen = 0;
 
+    for (size_t i = 0; i < VIEWS_MAX; i++)
+        if (is_regular(&v->at[i]) && random_below(v, ++seen) == 0)
+            m = &v->at[i];
+    assert(m != NULL);
     for (size_t i = 0; i < VIEWS_MAX && m->is_preferred; i++)
-        if (v->at[i].state == MEMBER_ACTIVE && !v->at[i].is_preferred)
+        if (is_regular(&v->at[i]) && !v->at[i].is_preferred)
             m = &v->at[i];
     return m;
 }
 
 /* Make it a neighbour. If all places are taken, another neighbour goes. */
-static void accept_neighbor(struct views_step *s, struct member *m)
+static void accept_neighbor(struct views_step *s, struct member *m,
+                            bool is_guest)
 {
     struct views *v = s->v;
 
     /* Asking the dismissed neighbour for the next free place would make the two
      * peers replace each other again and again. */
     s->kept = &m->id;
-    if (v->count[MEMBER_ACTIVE] == VIEWS_ACTIVE)
+    if (!is_guest && count_regular(v) == VIEWS_ACTIVE)
         dismiss_neighbor(s, pick_displaced(v));
     member_move(s, m, MEMBER_ACTIVE);
+    m->is_guest = is_guest;
+    v->guests += is_guest;
     m->has_parted = false;
     backoff_reset(&m->retry);
     reset_refusals(v);
@@ -676,7 +702,12 @@ void views_leave(struct views *v, struct topic_acts *acts)
 
         if (m->state != MEMBER_ASKED && m->state != MEMBER_ACTIVE)
             continue;
-        send_goodbye(&s, &m->id, false);
+        /* A step has no room for a list of names for each guest. */
+        if (m->is_guest)
+            topic_act_send(acts, &m->id,
+                           &(struct topic_msg){.kind = MSG_DISCONNECT});
+        else
+            send_goodbye(&s, &m->id, false);
         member_move(&s, m, MEMBER_KNOWN);
     }
 }
@@ -717,6 +748,7 @@ static void forward_message(struct views_step *s, const struct node_id *from,
         topic_act_send(s->acts, &to->id, &next);
 }
 
+/* To a random selection of at most VIEWS_ACTIVE other neighbours. */
 static void announce_newcomer(struct views_step *s,
                               const struct member *newcomer)
 {
@@ -725,14 +757,23 @@ static void announce_newcomer(struct views_step *s,
         .peers = {{.id = newcomer->id, .data = member_data(newcomer)}},
         .peers_len = 1,
         .ttl = VIEWS_WALK};
+    size_t left = s->v->count[MEMBER_ACTIVE] - 1, wanted = VIEWS_ACTIVE;
 
-    for (size_t i = 0; i < VIEWS_MAX; i++)
-        if (s->v->at[i].state == MEMBER_ACTIVE && &s->v->at[i] != newcomer)
-            topic_act_send(s->acts, &s->v->at[i].id, &m);
+    for (size_t i = 0; i < VIEWS_MAX; i++) {
+        const struct member *to = &s->v->at[i];
+
+        if (to->state != MEMBER_ACTIVE || to == newcomer)
+            continue;
+        if (left <= wanted || random_below(s->v, left) < wanted) {
+            topic_act_send(s->acts, &to->id, &m);
+            wanted--;
+        }
+        left--;
+    }
 }
 
 static void on_join(struct views_step *s, const struct node_id *from,
-                    const struct topic_msg *msg)
+                    const struct topic_msg *msg, bool is_guest)
 {
     struct member *m = member_take(s->v, from);
 
@@ -740,7 +781,7 @@ static void on_join(struct views_step *s, const struct node_id *from,
         return;
     member_note(m, &msg->data);
     if (m->state != MEMBER_ACTIVE)
-        accept_neighbor(s, m);
+        accept_neighbor(s, m, is_guest);
     send_neighbor(s, m, false);
     announce_newcomer(s, m);
 }
@@ -783,12 +824,12 @@ static void on_neighbor(struct views_step *s, const struct node_id *from,
     is_answer = m->answer_ms > s->now_ms;
     m->answer_ms = 0;
     if (m->state != MEMBER_ACTIVE && msg->is_low &&
-        s->v->count[MEMBER_ACTIVE] == VIEWS_ACTIVE) {
+        count_regular(s->v) == VIEWS_ACTIVE) {
         dismiss_neighbor(s, m);
         return;
     }
     if (m->state != MEMBER_ACTIVE)
-        accept_neighbor(s, m);
+        accept_neighbor(s, m, false);
     if (!is_answer)
         send_neighbor(s, m, msg->is_low);
 }
@@ -872,7 +913,7 @@ void views_take(struct views *v, uint64_t now_ms, const struct node_id *from,
     }
     switch (msg->kind) {
     case MSG_JOIN:
-        on_join(&s, from, msg);
+        on_join(&s, from, msg, false);
         break;
     case MSG_FORWARD_JOIN:
         on_forward_join(&s, from, msg);
@@ -892,6 +933,25 @@ void views_take(struct views *v, uint64_t now_ms, const struct node_id *from,
         fill_places(&s);
         break;
     }
+}
+
+void views_take_guest(struct views *v, uint64_t now_ms,
+                      const struct node_id *from, const struct topic_msg *msg,
+                      struct topic_acts *acts)
+{
+    struct views_step s = {v, now_ms, acts, NULL};
+
+    assert(msg->kind == MSG_JOIN);
+    on_join(&s, from, msg, v->guests < VIEWS_GUESTS);
+}
+
+void views_rejoin(const struct views *v, struct topic_acts *acts)
+{
+    struct topic_msg join = {.kind = MSG_JOIN, .data = *v->own};
+
+    for (size_t i = 0; i < VIEWS_MAX && topic_acts_has_room(acts); i++)
+        if (v->at[i].state == MEMBER_ACTIVE && v->at[i].is_given)
+            topic_act_send(acts, &v->at[i].id, &join);
 }
 
 /* ---- time ---------------------------------------------------------------*/
@@ -971,7 +1031,7 @@ static bool has_time(const struct views *v, const struct member *m)
     case MEMBER_PASSIVE:
         return count_free(v) > 0 && can_ask(v);
     case MEMBER_KNOWN:
-        return v->count[MEMBER_ACTIVE] == 0 && count_free(v) > 0 && can_ask(v);
+        return count_regular(v) == 0 && count_free(v) > 0 && can_ask(v);
     default:
         return false;
     }
@@ -995,6 +1055,7 @@ static void check_member(const struct views *v, size_t i)
 
     assert(!node_id_equal(&m->id, &v->self));
     assert(v->is_online || m->state < MEMBER_ASKED);
+    assert(!m->is_guest || m->state == MEMBER_ACTIVE);
     assert((m->data == NULL) == (m->data_len == 0));
     assert(m->data_len <= TOPIC_DATA_MAX);
     for (size_t k = 0; k < i; k++)
@@ -1004,16 +1065,18 @@ static void check_member(const struct views *v, size_t i)
 
 void views_check(const struct views *v)
 {
-    size_t count[MEMBER_STATES] = {0};
+    size_t count[MEMBER_STATES] = {0}, guests = 0;
 
     for (size_t i = 0; i < VIEWS_MAX; i++) {
         count[v->at[i].state]++;
+        guests += v->at[i].is_guest;
         if (v->at[i].state != MEMBER_NONE)
             check_member(v, i);
     }
     for (size_t i = 0; i < MEMBER_STATES; i++)
         assert(count[i] == v->count[i]);
-    assert(count[MEMBER_ACTIVE] <= VIEWS_ACTIVE);
+    assert(guests == v->guests && guests <= VIEWS_GUESTS);
+    assert(count_regular(v) <= VIEWS_ACTIVE);
     assert(count[MEMBER_ASKED] <= VIEWS_ASKED);
     assert(count[MEMBER_PASSIVE] <= VIEWS_PASSIVE);
     assert(count[MEMBER_KNOWN] <= VIEWS_KNOWN);

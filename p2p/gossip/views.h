@@ -11,6 +11,10 @@
  * the topic has no neighbour, and one of them each minute, so that the parts of
  * a divided swarm find each other.
  *
+ * A guest may accept no neighbour except this node, so it is never displaced.
+ * Guests have places of their own, and do not count as neighbours when the topic
+ * decides whom to ask.
+ *
  * The topics of a cluster do not need random walks to find peers, because the
  * user names the linked members: see enum views_role.
  *
@@ -45,6 +49,7 @@ struct member {
     enum member_state state;
     bool is_given;      /* by the user: never forgotten */
     bool is_preferred;  /* by the user: views_prefer() */
+    bool is_guest;      /* ACTIVE in one of the places for guests */
     bool has_parted;    /* one side ended or refused the neighbourhood */
     bool is_full;       /* refused to be a neighbour, for want of room */
     uint64_t at_ms;     /* ASKED: deadline; else: not to be asked before */
@@ -56,7 +61,8 @@ struct member {
 };
 
 /* One more place, for a new peer that replaces another one. */
-#define VIEWS_MAX (VIEWS_ACTIVE + VIEWS_ASKED + VIEWS_PASSIVE + VIEWS_KNOWN + 1)
+#define VIEWS_MAX                                                              \
+    (VIEWS_NEIGHBORS + VIEWS_ASKED + VIEWS_PASSIVE + VIEWS_KNOWN + 1)
 
 struct views {
     struct node_id self;
@@ -71,6 +77,7 @@ struct views {
     struct backoff refused; /* consecutive refusals for want of room */
     uint64_t refill_ms;     /* after them, no other peer is asked before */
     size_t count[MEMBER_STATES];
+    size_t guests; /* included in count[MEMBER_ACTIVE] */
     struct member at[VIEWS_MAX];
 };
 
@@ -107,6 +114,14 @@ void views_forget(struct views *v, uint64_t now_ms, const struct node_id *id,
 /* Handle a membership message. */
 void views_take(struct views *v, uint64_t now_ms, const struct node_id *from,
                 const struct topic_msg *m, struct topic_acts *acts);
+
+/* Handle the Join of a guest. If the places for guests are full, it competes for the others. */
+void views_take_guest(struct views *v, uint64_t now_ms,
+                      const struct node_id *from, const struct topic_msg *m,
+                      struct topic_acts *acts);
+
+/* Send Join again to the neighbours that the user gave, which then introduce this node to theirs. */
+void views_rejoin(const struct views *v, struct topic_acts *acts);
 
 /* The connection to an ASKED peer is open: its answer must come soon. */
 void views_connected(struct views *v, uint64_t now_ms,

@@ -664,6 +664,8 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
             peer.standing = ACL_MEMBER;
         return is_allowed(&peer, ACL_WRITE, doc);
     }
+    if (a->is_hypothetical)
+        return is_allowed(&peer, ACL_READ, doc);
     if (is_allowed(&peer, ACL_READ, doc)) {
         note_grant(n, a->peer);
         return true;

@@ -472,7 +472,7 @@ static unsigned swarm_say(struct swarm *s, size_t i)
 
 static void mark(const struct swarm *s, size_t i, bool *seen)
 {
-    struct plumtree_neighbor at[VIEWS_ACTIVE];
+    struct plumtree_neighbor at[VIEWS_NEIGHBORS];
     size_t len = topic_core_neighbors(&s->node[i].core, at);
 
     seen[i] = true;
@@ -505,7 +505,7 @@ static size_t swarm_one_sided(const struct swarm *s)
     size_t count = 0;
 
     for (size_t i = 0; i < NODES; i++) {
-        struct plumtree_neighbor at[VIEWS_ACTIVE];
+        struct plumtree_neighbor at[VIEWS_NEIGHBORS];
         size_t len = s->node[i].is_alive
                          ? topic_core_neighbors(&s->node[i].core, at)
                          : 0;

@@ -77,6 +77,52 @@ TEST(views, of_two_that_ask_each_other_neither_answers)
     rig_free(r);
 }
 
+static void join_as_guest(struct rig *r, size_t peer)
+{
+    rig_step(r,
+             (struct topic_event){.kind = TOPIC_MESSAGE,
+                                  .peer = &r->peer[peer],
+                                  .msg = &(struct topic_msg){.kind = MSG_JOIN},
+                                  .is_guest = true});
+    r->did[0] = '\0';
+}
+
+TEST(views, guests_have_their_own_places_and_get_every_message)
+{
+    struct rig *r = rig_new();
+
+    fill(r, VIEWS_ACTIVE);
+    for (size_t i = VIEWS_ACTIVE; i < VIEWS_NEIGHBORS; i++)
+        join_as_guest(r, i);
+    rig_say(r, "hello", true);
+    CHECK_EQ_U64(r->acts.len, VIEWS_NEIGHBORS);
+
+    /* Further guests compete for the ordinary places. */
+    for (size_t i = VIEWS_NEIGHBORS; i < RIG_PEERS; i++) {
+        join_as_guest(r, i);
+        CHECK(state_of(r, i) == MEMBER_ACTIVE);
+    }
+    for (size_t i = VIEWS_ACTIVE; i < VIEWS_NEIGHBORS; i++)
+        CHECK(state_of(r, i) == MEMBER_ACTIVE);
+
+    rig_step(r, (struct topic_event){.kind = TOPIC_LEAVE});
+    CHECK_EQ_U64(r->core.views.guests, 0);
+    rig_free(r);
+}
+
+TEST(views, a_displaced_node_without_neighbors_joins_its_given_peer_again)
+{
+    struct rig *r = rig_new();
+
+    add(r, 1);
+    say(r, 1, (struct topic_msg){.kind = MSG_NEIGHBOR});
+    r->did[0] = '\0';
+    say(r, 1, (struct topic_msg){.kind = MSG_DISCONNECT, .is_alive = true});
+    rig_run(r, r->now + 1000);
+    RIG_DID(r, "-1 +1 1:Join");
+    rig_free(r);
+}
+
 TEST(views, a_neighbor_message_too_many_is_not_answered_for_ever)
 {
     struct rig *r = rig_new();
