@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, succeed } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { fileOf, flipBit, hasFile, sql, stateOf } from '../lib/stored.mjs';
@@ -20,9 +21,9 @@ const SCRUB = { args: ['--store.scrub_interval=500ms'] };
 const isRepaired = (node, hash) => until('the file is sound again', async () =>
   hasFile(node, { hash, bytes: content }) && await stateOf(node, hash) === 'complete');
 
-/** A node with the blob, and a peer that has it too. */
+/** A node with the blob, and a member that has it too. */
 async function startPair(t, options, bytes = content) {
-  const [node, other] = await Promise.all([Firnd.start(t, options), Firnd.start(t)]);
+  const [node, other] = await startWithSecret(t, options ?? {}, {});
   const { hash } = await node.addBytes(bytes);
   await other.addBytes(bytes);
   return { node, other, hash };

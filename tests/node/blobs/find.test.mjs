@@ -153,55 +153,28 @@ test('firn get writes a folder of another node', async (t) => {
   assert.equal(readFileSync(join(cwd, 'music', '1.ogg'), 'utf8'), 'a song');
 });
 
-/** A node without a cluster, and its two neighbours. */
-async function startNeighbours(t) {
-  const [asker, left, right] = await startNodes(t, ['asker', 'left', 'right']);
+test('without a cluster, a name is not searched on linked nodes', async (t) => {
+  const [asker, holder] = await startNodes(t, ['asker', 'holder']);
+  await asker.connect(holder.peer);
+  await holder.ticket(await add(holder, 'a plan', 'name=plan.txt&tag=plan'));
+  for (const what of ['plan.txt', 'plan'])
+    assert.deepEqual(await find(asker, what), { what, level: null, matches: [] });
+  await asker.fails(['get', 'plan.txt'], code.notFound, /name/, { cwd: tempDir(t) });
+});
+
+/** A member, and two others that are linked to it. */
+async function startMembers(t) {
+  const [asker, left, right] = await startWithSecret(t, 'asker', 'left', 'right');
   for (const node of [left, right]) await asker.connect(node.peer);
+  await untilLinked(asker, left, right);
   return { asker, left, right };
 }
 
-test('without a cluster, firn get lists different files with the same name', async (t) => {
-  const cwd = tempDir(t);
-  const { asker, left, right } = await startNeighbours(t);
-  const one = await add(left, 'first', 'name=both.txt');
-  const two = await add(right, 'second', 'name=both.txt');
-  const got = await asker.fails(['get', 'both.txt'], code.usage,
-    new RegExp(`^${one}  5 B  left \\(${left.id.slice(0, 10)}\\)$`, 'm'), { cwd });
-  assert.match(got.err, new RegExp(`^${two}  6 B  right \\(${right.id.slice(0, 10)}\\)$`, 'm'));
-  assert.deepEqual(readdirSync(cwd), []);
-  await asker.succeed(['get', two, '-o', 'mine.txt'], { cwd });
-  assert.equal(readFileSync(join(cwd, 'mine.txt'), 'utf8'), 'second');
-});
-
-test('without a cluster, a name that only one node has means its newest version', async (t) => {
-  const [from, cwd] = [tempDir(t), tempDir(t)];
-  const { asker, left, right } = await startNeighbours(t);
-  mkdirSync(join(from, 'team'));
-  for (const text of ['one', 'two', 'one', 'three']) {
-    writeFileSync(join(from, 'team/a'), text);
-    await left.succeed(['add', 'team'], { cwd: from });
-    await add(left, text, 'name=prices.csv');
-    for (const name of ['team', 'prices.csv']) await asker.succeed(['get', '--force', name], { cwd });
-    assert.deepEqual(['team/a', 'prices.csv'].map((path) => readFileSync(join(cwd, path), 'utf8')), [text, text]);
-  }
-  assert.equal((await find(asker, 'prices.csv')).matches.length, 3, 'peers=true still lists all versions');
-  await asker.fails(['get', '--owner', 'left', 'team'], code.notFound, /Without a cluster, --owner/, { cwd });
-  await add(right, 'one', 'name=prices.csv');
-  await asker.fails(['get', '--force', 'prices.csv'], code.usage, /3 different files/, { cwd });
-});
-
-test('without a cluster, the errors for a name mention /resolve and the offline nodes', async (t) => {
-  const cwd = tempDir(t);
-  const { asker, left } = await startNeighbours(t);
-  await add(left, 'a plan', 'tag=plan.txt');
-  const hintOf = async (query) => (await asker.call('GET', `/api/v1/tags/plan.txt/content${query}`)).body.hint;
-  const [query] = /\?fetch=\w+/.exec(await hintOf(''));
-  const [path] = /\/resolve[^ ,]+/.exec(await hintOf(query));
-  assert.equal((await asker.api('GET', path.replace('NAME', 'plan.txt'))).matches.length, 1);
-  assert.doesNotMatch((await asker.fails(['get', 'typo.txt'], code.notFound, /neither/, { cwd })).err, /offline/);
+test('the list of peers says that a node has stopped, until that node is back', async (t) => {
+  const [asker, left] = await startNodes(t, ['asker', 'left']);
+  await asker.connect(left.peer);
   await left.stop();
   await until('the link has ended', async () => !await asker.isConnectedTo(left.id));
-  await asker.fails(['get', 'plan.txt'], code.notFound, /These known nodes are offline: left\./, { cwd });
   assert.match((await asker.terminal(['peers'], { columns: 200 })).screen, /^left .*the node is stopping/m);
   await left.restart({ samePort: true });
   await asker.connect(left.peer);
@@ -210,7 +183,7 @@ test('without a cluster, the errors for a name mention /resolve and the offline 
 
 test('firn get warns each time that a script gets the hash list of a folder', async (t) => {
   const cwd = tempDir(t);
-  const { asker, left } = await startNeighbours(t);
+  const { asker, left } = await startMembers(t);
   const file = await add(left, 'x'.repeat(64), 'name=page.txt');
   const { hash } = await left.api('POST', '/collections?name=book', { json: { entries: [{ path: 'book/1.txt', hash: file }] } });
   for (const args of [[], ['-o', 'list'], []]) {
@@ -233,18 +206,16 @@ test('on a terminal, add and send warn if an older tag hides the new version', a
   }
 });
 
-test('firn get writes a folder with an ambiguous name when given its hash', async (t) => {
+test('firn get writes a folder with an outdated name when given its hash', async (t) => {
   const cwd = tempDir(t);
-  const { asker, left, right } = await startNeighbours(t);
+  const { asker, left, right } = await startMembers(t);
   const env = { FIRN_URL: asker.url('') };
   const file = await add(left, 'a page', 'keep=cache');
   const { hash } = await left.api('POST', '/collections?name=book',
     { json: { entries: [{ path: 'book/1.txt', hash: file }] } });
   await add(right, 'another book', 'name=book');
-  const list = await onTerminal([program, 'get', 'book'], { cwd, env });
-  assert.equal(list.code, code.usage);
-  assert.match(list.screen, new RegExp(`${hash}  (file or )?folder  .*left`));
-  assert.match(list.screen, /firn get HASH\s/);
+  await asker.succeed(['get', 'book'], { cwd });
+  assert.equal(readFileSync(join(cwd, 'book'), 'utf8'), 'another book');
   for (const args of [[hash], ['--sequence', hash]]) {
     const dir = tempDir(t);
     const got = await onTerminal([program, 'get', ...args], { cwd: dir, env });

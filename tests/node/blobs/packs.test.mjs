@@ -9,7 +9,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { startNode } from '../lib/cluster.mjs';
+import { startNode, startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
@@ -79,8 +79,7 @@ test('packed blobs serve peers, stock iroh, ranges, documents and as a base', { 
 });
 
 test('the scrub finds damage in a pack, and the node fetches only that blob', { skip: lacking('sqlite3') }, async (t) => {
-  const [node, other] = await Promise.all(
-    [Firnd.start(t, { args: ['--store.scrub_interval=500ms'] }), Firnd.start(t)]);
+  const [node, other] = await startWithSecret(t, { args: ['--store.scrub_interval=500ms'] }, {});
   const { ticket, files } = await sendFolder(t, node, [30_000, 30_000, 30_000]);
   await other.fetch({ ticket });
   await other.connect(node.peer);

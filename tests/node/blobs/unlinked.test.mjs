@@ -8,7 +8,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, firn } from '../lib/cli.mjs';
+import { arrives, FirnDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -18,7 +20,7 @@ test('members without a link', async (t) => {
   const dir = tempDir(t);
   const start = async (name) => Object.assign(await Firnd.start(t, {
     cluster: 'unlinked.test', discovery: ['exchange'],
-    args: [`--node.name=${name}`, '--peers.max_links=4', '--access.peers=members'],
+    args: [`--node.name=${name}`, '--peers.max_links=4'],
   }), { name });
   const nodes = await Promise.all(Array.from({ length: SIZE }, (_, i) => start(`n${i}`)));
   for (const [i, node] of nodes.slice(1).entries()) await node.connect(nodes[i].peer);
@@ -69,6 +71,28 @@ test('members without a link', async (t) => {
     assert.deepEqual(items.map(({ peer, size }) => [peer, size]), [[holder.id, 30_000]]);
     await until('providers resolves the name', async () =>
       (await asker.cli(['providers', '-q', 'listed.bin'])).out.trim() === holder.id);
+  });
+
+  await t.test('a transfer from a named member succeeds without a link', async () => {
+    const [asker, holder] = await farPair();
+    const { hash } = await add(holder, 'named.bin');
+    await asker.fetch({ hash, peers: [holder.peer] });
+  });
+
+  await t.test('the entries and values of documents reach every member', { skip: lacking('sqlite3') }, async () => {
+    const [writer, far] = await farPair();
+    const value = randomBytes(30_000);
+    await new FirnDoc(writer, 'metadata').put('plan', value);
+    await Promise.all(nodes.map((node) => arrives(new FirnDoc(node, 'metadata'), 'plan', value)));
+
+    const notes = await FirnDoc.create(writer, 'notes');
+    await (await FirnDoc.join(far, await notes.share('write'), 'notes')).put('reply', value);
+    await arrives(notes, 'reply', value);
+  });
+
+  await t.test('no member was taken for a non-member', async () => {
+    for (const node of nodes)
+      assert.deepEqual((await node.api('GET', '/audit')).items.filter(({ by }) => by === 'peer'), []);
   });
 
   await t.test('the access rule applies to the node that asks', async () => {

@@ -55,7 +55,7 @@ test('three commands form a cluster of three nodes, and a non-member sees nothin
     const [a, b, c, stranger] = nodes;
     const inside = [a, b, c];
     await put(a, 'before', 'written before');
-    await untilHas(stranger, 'before', 'written before');
+    await until('the fourth node has found the others', async () => (await stranger.topology()).nodes.length === 4);
     const { hash } = await a.addBytes(Buffer.from('for members'));
 
     await formCluster([a, b, c], 'office');
@@ -70,10 +70,8 @@ test('three commands form a cluster of three nodes, and a non-member sees nothin
       assert.equal(await get(node, 'after'), 'written after');
     }
 
-    assert.equal(await get(stranger, 'after'), undefined);
-    // Its documents still dial their former neighbours for gossip, which any node may do, so
-    // those neighbours may count as `connected`.
-    await until('the fourth one has lost its membership', async () => {
+    for (const key of ['before', 'after']) assert.equal(await get(stranger, key), undefined);
+    await until('the fourth one is refused', async () => {
       const { items } = await stranger.api('GET', '/peers');
       return items.every((p) => !p.member) && items.some((p) => /not a member/.test(p.last_error));
     });

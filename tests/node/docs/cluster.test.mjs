@@ -8,7 +8,7 @@ import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { Firnd, HttpError } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { fileScope } from '../lib/scope.mjs';
@@ -167,31 +167,18 @@ test('a node of another cluster sees nothing of this one', { skip: lacking('sqli
   assert.equal((await ids(stranger)).filter((id) => here.has(id)).length, 0);
 });
 
-test('without a secret neighbours share, and the internet does not take part',
-  { skip: netnsMissing() || lacking('sqlite3') }, async (t) => {
-    const [ours, near, far] = await Netns.lan(t, 3);
-    await ours.addAddress('eth0', '198.51.100.1/24');
-    await far.addAddress('eth0', '198.51.100.3/24');
-    await far.removeAddress('eth0', '10.77.0.3/24');
-    const [node, neighbor, stranger] = await Promise.all([ours, near, far].map(
-      (ns) => startNode(t, { ns })));
-    await neighbor.connect(node.peerInNetwork);
-    const outside = node.peerInNetwork.replace(ours.address, '198.51.100.1');
-    await stranger.connect(outside);
-
-    const [here, there, theirs] = [node, neighbor, stranger].map(
-      (n) => new FirnDoc(n, 'metadata'));
-    await Promise.all([here.put('ours', 'x'), theirs.put('theirs', 'y')]);
-    await arrives(there, 'ours', 'x');
-    // All have the key of this document, and it knows where to ask.
-    assert.equal((await theirs.info()).id, (await here.info()).id);
-    await assert.rejects(theirs.sync(outside), { status: 424 });
-    assert.equal(await theirs.get('ours'), undefined);
-    assert.equal(await here.get('theirs'), undefined);
-    assert.equal((await theirs.info()).peers, 0);
-    assert.equal((await stranger.peerNamed(node.id)).member, false);
-    assert.equal((await neighbor.peerNamed(node.id)).member, true);
-  });
+test('without a cluster, the built-in documents stay on their node', async (t) => {
+  const [node, neighbour] = await Promise.all([startNode(t), startNode(t)]);
+  await neighbour.connect(node.peer);
+  const [ours, theirs] = [node, neighbour].map((n) => new FirnDoc(n, 'metadata'));
+  await Promise.all([ours.put('ours', 'x'), theirs.put('theirs', 'y')]);
+  assert.equal((await theirs.info()).id, (await ours.info()).id, 'both have the same key');
+  await assert.rejects(theirs.sync(node.peer), HttpError);
+  assert.equal(await theirs.get('ours'), undefined);
+  assert.equal(await ours.get('theirs'), undefined);
+  assert.equal((await theirs.info()).peers, 0);
+  assert.equal((await neighbour.peerNamed(node.id)).member, false);
+});
 
 /** They notice within seconds that the others are gone. */
 const QUICK = ['--p2p.idle_timeout=2s', '--p2p.keep_alive=300ms',
@@ -276,13 +263,10 @@ test('prune --superseded deletes the values that another node has replaced or de
 test('a neighbor that creates a cluster causes no warning of failed syncs', async (t) => {
   const [founder, other] = await Promise.all([0, 1].map(() =>
     startNode(t, { discovery: ['exchange'] })));
-  const syncs = (result) => other.metric(`firn_docs_syncs_total{result="${result}"}`);
   await other.connect(founder.peer);
-  await until('the system documents are synced', async () => await syncs('ok') > 0);
   await founder.quiet('cluster', 'new');
-  await until('the founder denies a sync', async () => await syncs('failed') > 0);
-  const former = (await founder.api('GET', '/docs')).items.find(({ name }) => name.startsWith('metadata-'));
-  await assert.rejects(founder.api('POST', `/docs/${former.name}/sync`), /the peer may not read this document/);
+  await until('the founder refuses its neighbor', async () => /not a member/.test((await other.peerNamed(founder.id)).last_error));
+  assert.equal(await other.metric('firn_docs_syncs_total{result="failed"}'), 0);
   for (const node of [other, founder]) {
     const { items } = await node.api('GET', '/diag/tasks');
     assert.equal(items.find(({ name }) => name === 'docs.sync').last_error, null);
@@ -292,15 +276,17 @@ test('a neighbor that creates a cluster causes no warning of failed syncs', asyn
 test('a change of the cluster ends the warning of failed syncs only for the former system documents', async (t) => {
   for (const [name, remains] of [['metadata', false], ['notes', true]]) {
     const [node, other] = await Promise.all([startNode(t), startNode(t)]);
+    await node.quiet('cluster', 'new');
     const warns = async () => (await node.api('GET', '/findings')).items.some(({ subject }) => subject === 'docs.sync');
     const failSync = (doc) => assert.rejects(new FirnDoc(node, doc).sync(other.peer), { status: 424 });
     await other.api('POST', `/peers/${node.id}/ban`);
     await FirnDoc.create(node, 'notes');
     await failSync(name);
     await until('the node warns', warns);
-    await node.quiet('cluster', 'new');
+    const { id } = await new FirnDoc(node, 'metadata').info();
+    await node.quiet('cluster', 'leave');
     assert.equal(await warns(), remains, name);
-    await failSync((await node.api('GET', '/docs')).items.find((doc) => doc.name.startsWith('metadata-')).name);
+    await failSync(id);
     assert.equal(await warns(), remains, name);
   }
 });

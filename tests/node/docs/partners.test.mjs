@@ -145,28 +145,21 @@ test('a member fetches values from a writer outside its cluster, and syncs with 
   assert.equal((await doc.syncedWith(guest.id)).error, null);
 });
 
-test("a write ticket has a warning exactly if the guest's writes are ignored", async (t) => {
-  const [node, guest] = await Promise.all([Firnd.start(t, { cluster: '' }), Firnd.start(t, { cluster: '' })]);
-  let count = 0;
-  async function check(name, isIgnored) {
-    const { out, err } = await node.succeed(['docs', 'share', '-q', '--write', name]);
-    assert.match(err, isIgnored ? /warning: The writes of a non-member will not arrive/ : /^$/);
-    const [id, key] = [await guest.quiet('docs', 'join', out.trim()), `guest${count++}`];
-    await guest.succeed(['docs', 'set', id, key, 'hello']);
-    await guest.succeed(['docs', 'sync', id]);
-    if (isIgnored) await node.fails(['docs', 'get', name, key], code.notFound, /key/);
-    else await arrives(new FirnDoc(node, name), key, 'hello');
-    return id;
-  }
+test("a write ticket is refused unless the guest's writes arrive", async (t) => {
+  const [node, guest] = await Promise.all([startNode(t), startNode(t)]);
+  const assertRefused = (name, reason) => node.fails(['docs', 'share', '--write', name], code.failed, reason);
 
-  await check('metadata', false);
+  await assertRefused('metadata', /stays on this node/);
   await formCluster([node]);
-  await node.succeed(['docs', 'new', 'notes']);
-  await check('notes', false);
-  const id = await check('metadata', true);
+  const notes = await FirnDoc.create(node, 'notes');
+  await (await FirnDoc.join(guest, await notes.share('write'), 'notes')).put('guest', 'hello');
+  await arrives(notes, 'guest', 'hello');
+
+  const { id } = await new FirnDoc(node, 'metadata').info();
+  await assertRefused('metadata', /only for reading/);
   assert.equal((await node.succeed(['docs', 'share', '-q', 'metadata'])).err, '');
   await node.succeed(['cluster', 'leave']);
-  await check(`metadata-${id.slice(0, 10)}`, true);
+  await assertRefused(`metadata-${id.slice(0, 10)}`, /only for reading/);
 });
 
 test('a document that was joined while its sharer was offline syncs after a restart', async (t) => {

@@ -523,7 +523,7 @@ test('what lies around: discovery, topology, providers', async () => {
     `${API}/blobs/zz/providers`);
   const unknown = 'ab'.repeat(32);
   const many = await expect(200, 'getProviders', `${API}/providers?hashes=${unknown},${hash}`);
-  assert.deepEqual(many.body.items, [{ hash: unknown, peers: [] }, { hash, peers: [far.id] }]);
+  assert.deepEqual(many.body.items, [{ hash: unknown, peers: [] }, { hash, peers: [] }], 'only members are queried');
   for (const bad of ['', 'hashes=', 'hashes=zz', `hashes=${hash},`,
     `hashes=${Array(101).fill(hash)}`, `hashes=${hash}&timeout=x`]) {
     await refused(400, 'invalid_request', 'getProviders', `${API}/providers?${bad}`);
@@ -787,6 +787,8 @@ test('nodes', async () => {
   const { hash } = (await calls.expect(201, 'postToNode', to('/blobs'),
     { body: pattern(1000), headers })).body;
   await calls.expect(200, 'getFromNode', to(`/blobs/${hash}`), { headers });
+  const providers = await calls.expect(200, 'getProviders', `${API}/providers?hashes=${hash}`);
+  assert.deepEqual(providers.body.items, [{ hash, peers: [there.id] }]);
   await calls.expect(200, 'putToNode', to('/tags/x'), { json: { hash }, headers });
   await calls.expect(204, 'deleteFromNode', to('/tags/x'), { headers });
   await calls.expect(200, 'patchAtNode', to('/limits'), { json: {}, headers });

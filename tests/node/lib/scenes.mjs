@@ -120,6 +120,7 @@ async function transfer(nodes, shoot, { size }) {
   const downloads = [[nodes[1], nodes[0], 'web.raw'], [nodes[0], nodes.at(-1), 'backup.tar']];
   const started = await Promise.all(downloads.map(async ([to, from, name], i) => {
     const { hash } = await from.api('POST', `/blobs?name=${name}`, { body: randomBytes(size / (1 + i)) });
+    await from.ticket(hash); // for nodes without a cluster
     return { to, ...await to.api('POST', '/transfers', { json: { hash, name, peers: [from.id], max_bps: Math.round(size / 25 / (1 + i)) } }) };
   }));
   const read = () => Promise.all(started.map(({ to, id }) => to.api('GET', `/transfers/${id}`)));

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
 import { join, startHosts } from '../lib/cables.mjs';
-import { admit, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { admit, formCluster, startNodes } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
 import { until } from '../lib/wait.mjs';
@@ -14,6 +14,7 @@ const RATE_BPS = 100_000;
 
 async function startFlow(from, to) {
   const { hash } = await from.addBytes(randomBytes(60 * RATE_BPS));
+  await from.ticket(hash);
   await from.quiet('limits', '--upload', `${RATE_BPS / 1000}kB/s`);
   return to.startTransfer({ hash, peers: [from.id] });
 }
@@ -84,7 +85,8 @@ test('a relayed consumer has its link, and its flow does not name the relay', { 
 test('without a cluster, only a request for the flows starts their reports', async (t) => {
   const [observer, a, b] = await startNodes(t, ['observer', 'a', 'b']);
   for (const node of [observer, b]) await node.connect(a.peer);
-  await untilLinked(a, observer, b);
+  await until('the observer has both links', async () =>
+    (await observer.api('GET', '/topology?flows=false')).links.length === 2);
 
   const hellos = () => a.metric('firn_node_messages_total{type="hello",direction="in"}');
   const before = await hellos();

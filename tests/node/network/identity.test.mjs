@@ -58,6 +58,7 @@ test('two nodes with one key are noticed and named', async (t) => {
   // A blob that only one of them has can be fetched by the address of that node.
   for (const [i, node] of [original, copy].entries()) {
     const { hash } = await node.addBytes(pattern(5000 + i));
+    await node.ticket(hash);
     await third.fetch({ hash, peers: [node.peer] });
   }
 });

@@ -418,7 +418,6 @@ test('who has a blob is found out', async (t) => {
   assert.deepEqual(items.map(({ peer: id, state, size, held_bytes: held }) =>
     [id, state, size, held]), [[c.id, 'complete', 70_000, 70_000]]);
 
-  // Nodes announce new blobs to their peers, so a transfer needs no named peer then.
   await b.fetch({ hash, peers: [c.peer] });
   await until('both are known', async () =>
     (await a.api('GET', `/blobs/${hash}/providers`)).items.length === 2);

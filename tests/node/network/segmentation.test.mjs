@@ -25,6 +25,7 @@ const hasFinding = async (node) => (await node.api('GET', '/findings')).items.so
 
 async function copy(from, to) {
   const { hash } = await from.addBytes(randomBytes(1 << 20));
+  await from.ticket(hash);
   return to.fetch({ hash, peers: [from.peerInNetwork] });
 }
 

@@ -86,7 +86,6 @@ test('two members behind NAT leave the relay', { skip }, async (t) => {
 
 test('a sender and the holder of its ticket leave the relay', { skip }, async (t) => {
   const lab = await startHomes(t, 'port-restricted', '--relay.iroh=');
-  await formCluster([lab.a]); // without a cluster, anyone may read
   await downloadDirectly(t, lab, { ticket: await lab.a.quiet('send', randomFile(t, SIZE)) });
 });
 

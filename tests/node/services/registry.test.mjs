@@ -217,7 +217,7 @@ test('nodes without a cluster do not list the services of their neighbours', { s
   await register(other, 'foreign');
   await offers(other, 'foreign');
   await node.connect(other.peerInNetwork);
-  await until('the neighbour is linked, and its link record has arrived', async () => await node.isLinkedTo(other.id) &&
+  await until('the neighbour is linked, and its link record has arrived', async () =>
     typeof (await node.topology()).nodes.find(({ id }) => id === other.id)?.used === 'number');
   assert.deepEqual(await offers(node, 'foreign'), []);
 });

@@ -16,6 +16,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
+const OPEN = '--access.peers=anyone';
 /** The store has these in its database, in a pack or in files, and in files. */
 const SIZES = [100, 40_000, MiB];
 const TUS = { 'tus-resumable': '1.0.0' };
@@ -195,7 +196,7 @@ test('other holds on the same content', async (t) => {
 });
 
 test('an upload completes a partial download, and keeps what a transfer has requested', async (t) => {
-  const [source, node] = await startNodes(t, ['source', 'node']);
+  const [source, node] = await startNodes(t, ['source', 'node'], { args: [OPEN] });
   for (const keep of ['cache', undefined]) {
     const bytes = randomBytes(4 * MiB);
     const { hash } = await source.addBytes(bytes);
@@ -215,7 +216,7 @@ test('an upload completes a partial download, and keeps what a transfer has requ
 });
 
 test('a transfer that still waits for a source keeps the content', async (t) => {
-  const [source, node] = await startNodes(t, ['source', 'node'], { args: ['--transfers.max_concurrent=1'] });
+  const [source, node] = await startNodes(t, ['source', 'node'], { args: [OPEN, '--transfers.max_concurrent=1'] });
   const slow = await source.addBytes(randomBytes(4 * MiB));
   await node.startTransfer({ hash: slow.hash, peers: [source.peer], max_bps: 20_000 });
   for (const bytes of SIZES.map((size) => randomBytes(size))) {
