@@ -60,7 +60,8 @@ void receipts_note_author(const struct doc *doc, const struct node_id *author,
 
 bool doc_awaits_value(const struct doc *doc, const struct hash *h)
 {
-    return doc->receipts.is_writing ||
+    /* Gossip forwards an entry before it is stored, so a guest can be ahead of this node. */
+    return doc->receipts.is_writing || doc->intake.is_busy ||
            map_get(&doc->contents.by_hash, h) != NULL;
 }
 

@@ -17,7 +17,7 @@ static bool is_mistimed(const struct doc *doc, const struct hash *h,
                         enum doc_value value)
 {
     return value == DOC_VALUE_DELETED || value == DOC_VALUE_SUPERSEDED ||
-           (value == DOC_VALUE_OF_GUEST && doc_awaits_value(doc, h));
+           doc_awaits_value(doc, h);
 }
 
 enum err value_access_describe(struct node *n, const struct node_id *peer,
