@@ -110,7 +110,7 @@ test('pages that are loading', { skip: missing }, async (t) => {
   await atlas.api('PUT', '/blobs?name=notes.txt', { body: 'some notes' });
   const { id } = await atlas.api('POST', '/docs', { json: { name: 'servers' } });
   await atlas.api('PUT', `/docs/${id}/entries/motd`, { body: 'Welcome' });
-  await atlas.fetch({ hash: (await birch.addBytes(Buffer.from('a report'))).hash, peers: [birch.peer] });
+  await atlas.fetch({ ticket: await birch.ticket((await birch.addBytes(Buffer.from('a report'))).hash) });
   const context = await openContext(t, await openBrowser(t), { viewport: FIRST_SCREEN });
   await context.addInitScript(recordLines);
   const check = (tt, address) => tt.test(`#/${address}`, async () =>
