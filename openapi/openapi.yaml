@@ -4073,6 +4073,7 @@ paths:
                   ticket: {type: string}
                   mode: {$ref: "#/components/schemas/DocCapability"}
                   id: {type: string, description: "The id of the document, by which the share is revoked."}
+                  writes_ignored: {type: boolean, description: "Always false, because the node refuses a write ticket whose writes it would ignore."}
                   opened: {$ref: "#/components/schemas/ShareOpened"}
                   readers: {$ref: "#/components/schemas/ShareReaders"}
                   expires: {$ref: "#/components/schemas/ShareExpires"}
@@ -8345,7 +8346,7 @@ components:
               kind: {type: string, enum: [blob, sequence, document]}
               id: {type: string}
               created: {type: string, format: date-time}
-              expires: {type: [string, "null"], format: date-time, description: Null if the share lasts until it is revoked.}
+              expires: {type: string, format: date-time, description: In the year 9999 if the share lasts until it is revoked.}
     ShareOpened:
       type: boolean
       description: |
@@ -9586,7 +9587,7 @@ components:
         name: {type: [string, "null"]}
         size: {type: [integer, "null"], format: int64, minimum: 0}
         created: {$ref: "#/components/schemas/Time"}
-        expires: {type: [string, "null"], format: date-time, description: Null if the share lasts until it is revoked.}
+        expires: {type: string, format: date-time, description: In the year 9999 if the share lasts until it is revoked.}
         downloads:
           type: [integer, "null"]
           format: int64

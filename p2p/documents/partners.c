@@ -339,30 +339,48 @@ bool partner_row_is_origin(const struct doc_peer *row)
     return strncmp(row->addrs, GUEST_MARK, strlen(GUEST_MARK)) != 0;
 }
 
+static void save_row(struct doc *doc, struct doc_peer row)
+{
+    struct peer_save *s = calloc(1, sizeof *s);
+
+    if (s == NULL)
+        return;
+    *s = (struct peer_save){.doc = doc, .number = doc->row.number, .peer = row};
+    note_known(doc, &row);
+    doc_hold(doc);
+    store_step(doc->docs->cfg.store, STORE_WRITE, save_peer_step, on_saved, s);
+}
+
+/* A new row displaces the oldest one. Without the row of its origin, a guest would refuse that node
+ * after a restart. */
+static void spare_origin(struct doc *doc)
+{
+    struct doc_peer oldest = doc->known[DOC_PEERS - 1];
+
+    if (doc->known_len < DOC_PEERS || !partners_is_origin(doc, &oldest.id))
+        return;
+    oldest.used_ms = doc->row.synced_ms;
+    save_row(doc, oldest);
+}
+
 static void save_partner(struct partner *p)
 {
     struct doc *doc = p->doc;
+    struct doc_peer row = {.id = p->id, .used_ms = clock_wall_ms()};
     struct node_addr at;
-    struct peer_save *s;
 
-    doc->row.synced_ms = clock_wall_ms();
-    if (is_saved(p, doc->row.synced_ms) || members_skips_gossip(doc, &p->id))
-        return;
-    s = calloc(1, sizeof *s);
-    if (s == NULL)
+    doc->row.synced_ms = row.used_ms;
+    if (is_saved(p, row.used_ms) || members_skips_gossip(doc, &p->id))
         return;
     node_addr_init(&at, &p->id);
     partners_find_addrs(doc, &at);
     docs_find_addrs(doc->docs, &at);
-    s->doc = doc;
-    s->number = doc->row.number;
-    s->peer = (struct doc_peer){.id = p->id, .used_ms = doc->row.synced_ms};
-    if (!p->is_origin)
-        memcpy(s->peer.addrs, GUEST_MARK, sizeof GUEST_MARK);
-    format_addrs(&at, &s->peer);
-    note_known(doc, &s->peer);
-    doc_hold(doc);
-    store_step(doc->docs->cfg.store, STORE_WRITE, save_peer_step, on_saved, s);
+    if (!p->is_origin) {
+        memcpy(row.addrs, GUEST_MARK, sizeof GUEST_MARK);
+        spare_origin(doc);
+    }
+    format_addrs(&at, &row);
+    save_row(doc, row);
 }
 
 /* ---- removed nodes -----------------------------------------------------*/

@@ -60,16 +60,12 @@ static const char *readers_of(const struct share *s)
     return s->rule == ACCESS_MEMBERS ? "members" : "listed";
 }
 
-json_t *json_share_expiry(uint64_t expires_ms)
-{
-    return json_time(expires_ms != ACCESS_NEVER_MS ? expires_ms : 0);
-}
-
 json_t *json_with_share(json_t *response, const struct share *s)
 {
+    uint64_t end_ms = s->expires_ms != ACCESS_NEVER_MS ? s->expires_ms : 0;
     json_t *fields =
         json_pack("{s:b, s:s, s:o}", "opened", (int)s->is_opened, "readers",
-                  readers_of(s), "expires", json_share_expiry(s->expires_ms));
+                  readers_of(s), "expires", json_time(end_ms));
 
     return json_merge(response, fields);
 }

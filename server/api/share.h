@@ -36,9 +36,6 @@ ERR_RESULT enum err share_resolve(const struct http_job *job,
     "A node outside the cluster provides a file only while it is shared. "     \
     "Share the file on a node that has it, or form a cluster with that node."
 
-/* [any] The time, or null for 0 and ACCESS_NEVER_MS. Returns NULL if out of memory. */
-json_t *json_share_expiry(uint64_t expires_ms);
-
 /* [any] Add the fields `opened`, `readers` and `expires` to `response`. Takes ownership of
  * `response` and returns it, or returns NULL if out of memory. */
 json_t *json_with_share(json_t *response, const struct share *s);

@@ -195,6 +195,15 @@ static void on_done(const struct holder *at, size_t len, void *arg)
     free(q);
 }
 
+/* A client that downloads an image passes only its hash, but the user has not given that hash. */
+static bool is_in_catalogue(const struct node *n, const struct hash *h)
+{
+    struct node_id holder;
+
+    return n->catalogue.list_holders != NULL &&
+           n->catalogue.list_holders(h, &holder, 1, n->catalogue.arg) > 0;
+}
+
 void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
                       const struct holders_inquiry *to, void *arg)
 {
@@ -203,13 +212,14 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
         [SEARCH_MEMBERS] = LOOKUP_MEMBERS,
         [SEARCH_MEMBERS_CACHED] = LOOKUP_MEMBERS_CACHED};
     struct node *n = arg;
+    bool is_bare_hash = to->is_bare_hash && !is_in_catalogue(n, h);
     struct source_inquiry *q = calloc(1, sizeof *q);
     struct peers_question question = {
         .hashes = h,
         .len = 1,
         .timeout_ms = timeout_ms,
         .search = {.options = {.reach = reaches[to->reach],
-                               .asks_non_members = to->is_bare_hash},
+                               .asks_non_members = is_bare_hash},
                    .missing = on_missing},
         .heard = on_responses,
         .done = on_done,
@@ -222,6 +232,7 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
     q->node = n;
     q->hash = *h;
     q->to = *to;
+    q->to.is_bare_hash = is_bare_hash;
     map_init(&q->covered, NODE_ID_LEN, SIZE_MAX);
     if (to->reach != SEARCH_LINKS && n->catalogue.find_holders != NULL)
         n->catalogue.find_holders(h, &question.search.options,

@@ -24,6 +24,11 @@ const REMOVED = {
   values: ['cluster_level', 'doc_removes_keys', 'old_version', 'older_nodes', 'too_old', 'too_old_for_stages', 'unordered'],
 };
 
+const CHANGED = [
+  // The default stays a week wherever the share of a document expired in 0.9.0.
+  'POST /api/v1/docs/{doc}/share: body.expires_s is undefined when left out, not 604800',
+];
+
 const readReleased = (name) => readFileSync(releasedFile(LATEST, name), 'utf8');
 
 async function offerOfToday() {
@@ -62,8 +67,9 @@ test('the changelog or the upgrade guide names each removal', () => {
 test('requests and responses', () => {
   const problems = interfaceProblems(was().openapi, today.openapi);
   const lostValue = (problem) => /: answer .* lost the value (\S+)$/.exec(problem)?.[1];
-  none(problems.filter((problem) => !REMOVED.values.includes(lostValue(problem))));
-  assert.deepEqual(new Set(problems.map(lostValue)), new Set(REMOVED.values));
+  const [lost, changed] = [problems.filter(lostValue), problems.filter((problem) => !lostValue(problem))];
+  assert.deepEqual(new Set(lost.map(lostValue)), new Set(REMOVED.values));
+  assert.deepEqual(changed, CHANGED);
 });
 
 test('commands and options', () => none(commandProblems(was().commands, today.commands)));

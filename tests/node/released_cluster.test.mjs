@@ -491,8 +491,8 @@ describe('the data of 0.9.0', { skip: lacking('b3sum') }, () => {
 
       // The migration has shared only what had synced under the default rule, and runs only once.
       const sharedDocs = async (node) =>
-        (await node.api('GET', '/shares')).items.filter(({ kind }) => kind === 'document').map(({ name, expires }) => [name, expires]);
-      assert.deepEqual([await sharedDocs(p), await sharedDocs(q)], [[['notes', null]], []]);
+        (await node.api('GET', '/shares')).items.filter(({ kind }) => kind === 'document').map(({ name }) => name);
+      assert.deepEqual([await sharedDocs(p), await sharedDocs(q)], [['notes'], []]);
       assert.ok(await isRefused(x, p.stored.names['report.pdf'], '--peer', p.peer));
       await p.succeed(['shares', '--revoke', 'notes']);
       await p.stopAndRestart();

@@ -32,15 +32,19 @@ static void put_number(struct table *t, const json_t *share, const char *key,
         table_cell(t, unknown);
 }
 
+#define NEVER "9999-" /* the year of a share that lasts until it is revoked */
+
 /* "in 6 d 23 h", "in 3 h 5 min", "in 12 min" or "never" */
 static void put_expiry(struct table *t, const json_t *share)
 {
+    const char *expires = api_str(share, "expires");
     uint64_t at_ms = 0, now_ms = clock_wall_ms(), min;
 
-    if (!when_parse(api_str(share, "expires"), &at_ms)) {
+    if (strncmp(expires, NEVER, strlen(NEVER)) == 0) {
         table_cell(t, "never");
         return;
     }
+    (void)when_parse(expires, &at_ms);
     min = at_ms > now_ms ? (at_ms - now_ms + 59999) / 60000 : 0;
     if (min >= 1440)
         table_cellf(t, "in %" PRIu64 " d %" PRIu64 " h", min / 1440,

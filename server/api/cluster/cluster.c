@@ -1016,7 +1016,7 @@ static json_t *json_ticket(const struct access_ticket *t)
                      : t->is_sequence ? "sequence"
                                       : "blob",
                      "id", json_hash(&t->id), "created", json_time(t->made_ms),
-                     "expires", json_share_expiry(t->expires_ms));
+                     "expires", json_time(t->expires_ms));
 }
 
 static json_t *json_rule(const struct access_job *job)

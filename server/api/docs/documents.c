@@ -740,12 +740,12 @@ static void share_answered(struct call *c)
         reply_err(c, share->job.err, SUBJECT_DOC, &share->job.em);
         return;
     }
-    reply_json(
-        c, 200,
-        json_with_share(json_pack("{s:s, s:s, s:o}", "ticket", share->ticket,
-                                  "mode", share->may_write ? "write" : "read",
-                                  "id", json_hash(&share->id)),
-                        &share->result));
+    reply_json(c, 200,
+               json_with_share(
+                   json_pack("{s:s, s:s, s:o, s:b}", "ticket", share->ticket,
+                             "mode", share->may_write ? "write" : "read", "id",
+                             json_hash(&share->id), "writes_ignored", false),
+                   &share->result));
 }
 
 /* Returns false for an unknown format. */

@@ -10,7 +10,6 @@
 #include "server/api/files/files.h"
 #include "server/api/files/summarize.h"
 #include "server/api/routes.h"
-#include "server/api/share.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -306,8 +305,8 @@ static json_t *json_share(const struct shares_job *s, size_t i)
                        : json_text(doc_name != NULL ? doc_name : ""),
         "size",
         file->summary.is_sized ? json_u64(file->summary.bytes) : json_null(),
-        "created", json_time(t->made_ms), "expires",
-        json_share_expiry(t->expires_ms), "downloads", json_downloads(s, t));
+        "created", json_time(t->made_ms), "expires", json_time(t->expires_ms),
+        "downloads", json_downloads(s, t));
 }
 
 static void shares_answered(struct call *c)

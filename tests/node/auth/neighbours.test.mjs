@@ -92,6 +92,13 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     assert.equal(await finds(node, await addFile(holder, 'ours.txt')), true);
     assert.equal(await hashFrames(outsider, node), 0);
 
+    // Nor is the hash of an image revealed while its holder is offline.
+    const { hash } = await holder.addImage('os:1');
+    await until('the replica is listed', async () => (await node.call('GET', '/api/v1/images/os/1/placement')).body.online === 1);
+    await holder.stop();
+    assert.equal(await finds(node, hash), false);
+    assert.equal(await hashFrames(outsider, node), 0);
+
     const theirs = await addFile(outsider, 'theirs.txt');
     await outsider.ticket(theirs);
     assert.equal(await finds(node, theirs), true);
@@ -109,7 +116,7 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     assert.equal(await lifetime(), null);
     await node.stopAndRestart();
     for (const list of [(await node.api('GET', '/shares')).items, (await node.api('GET', '/access')).tickets])
-      assert.deepEqual(list.map(({ expires }) => expires), [null]);
+      assert.deepEqual(list.map(({ expires }) => expires), ['9999-12-31T23:59:59.000Z']);
 
     await node.succeed(['docs', 'set', 'doc0', 'key', 'shared']);
     await guest.succeed(['docs', 'join', await node.quiet('docs', 'share', 'doc0'), 'theirs']);
@@ -127,6 +134,22 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     await node.api('PUT', '/access', { json: { peers: null } });
     await node.api('POST', '/cluster');
     assert.equal(await lifetime(), 7);
+  });
+
+  test('a guest still syncs with the sharer after a restart, although it has many guests of its own', async (t) => {
+    const [sharer, guest, ...others] = await startNodes(t, 'abcdefgh', OPTIONS);
+    await sharer.succeed(['docs', 'new', 'notes']);
+    await guest.succeed(['docs', 'join', await sharer.quiet('docs', 'share', 'notes'), 'notes']);
+    const ticket = await guest.quiet('docs', 'share', 'notes');
+    await sharer.stop();
+    for (const other of others) await other.succeed(['docs', 'join', ticket, 'notes']);
+    await Promise.all(others.map((other) => other.stop()));
+    await guest.succeed(['shares', '--revoke', 'notes']);
+
+    await guest.stopAndRestart({ samePort: true });
+    await sharer.restart({ samePort: true });
+    await sharer.succeed(['docs', 'set', 'notes', 'key', 'later']);
+    await until('the guest has the value', async () => await valueOf(guest, 'notes', 'key') === 'later');
   });
 
   test('a share that could not work is refused', async (t) => {

@@ -99,7 +99,8 @@ export async function outputs(node, other, dir) {
   await run('peers', ['peers']);
   await runUntilFilled('peer', ['peer', other.id], 'samples');
   await run('ping', ['ping', other.id, '-c', '1', '--timeout', '40']);
-  await run('providers', ['providers', far.hash]);
+  // A node asks a non-member only about a blob that it does not store.
+  await run('providers', ['providers', (await other.addBytes(Buffer.alloc(50_000, 'remote'))).hash]);
   await run('discovery', ['discovery']);
   // A flow ends a few seconds after its transfer.
   const slow = await node.startTransfer(

@@ -124,7 +124,7 @@ test('a program without a cluster serves only what it has shared, and a ticket d
   assert.equal(await downloads(outsider, host, later), false);
   await limited.close();
   await host.restart();
-  assert.deepEqual((await host.api('GET', '/access')).tickets.map(({ id, expires }) => [id, expires]), [[shared, null]]);
+  assert.deepEqual((await host.api('GET', '/access')).tickets.map(({ id, expires }) => [id, expires.slice(0, 4)]), [[shared, '9999']]);
 }));
 
 test('programs with a secret find each other through Avahi', { skip: netnsMissing({ avahi: true }) },

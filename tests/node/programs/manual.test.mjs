@@ -132,7 +132,7 @@ class Reader {
     return text
       .replace(/(?<=^|[\s=:"'<>])\/(?!dev\/)(?=[\w.])/g, `${this.root}/`)
       .replace(/blobac(…|\.\.\.)/g, 'TICKET')
-      .replace(new RegExp(`\\b(${Object.keys(values).join('|')})\\b`, 'g'), (word) => values[word]);
+      .replace(new RegExp(`(?<![$])\\b(${Object.keys(values).join('|')})\\b(?!=)`, 'g'), (word) => values[word]);
   }
 
   /** Gives { status, output }; the status is null if the command still ran after `ms`. */

@@ -14,6 +14,8 @@ import { ask, Button, Field, Icon, withText } from '../controls.js';
 import { revokeShare } from '../files/file_share.js';
 import { Choices, nodeName, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
+
+const NEVER = '9999-'; // the year of a share that lasts until it is revoked
 /** @import { Columns } from '../lists.js' */
 
 // ---- the rule ---------------------------------------------------------------
@@ -93,7 +95,7 @@ const columns = [
   { title: 'Size', cell: (it) => (it.size == null ? '–' : size(it.size)) },
   { title: 'Downloads', cell: (it) => (it.downloads == null ? '–' : numberText(it.downloads)) },
   { title: 'Created', className: 'extra', cell: (it) => html`<${When} time=${it.created} />` },
-  { title: 'Expires', cell: (it) => html`<${When} time=${it.expires} />` },
+  { title: 'Expires', cell: (it) => html`<${When} time=${it.expires.startsWith(NEVER) ? null : it.expires} />` },
   { cell: (it) => html`
     <${Button} kind="small" scope="blobs:write" why=${it.kind === 'document' && whyNot('docs:write')}
       aria-label=${`Revoke ${titleOfShare(it)}`} onClick=${() => revokeShare(it.id, titleOfShare(it))}>Revoke<//>` },
