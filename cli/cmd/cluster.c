@@ -245,6 +245,16 @@ static void warn_if_open(struct cli *c)
               stderr);
 }
 
+/* Until it entered the cluster, the node served only what it had shared. */
+static void note_files_open_to_members(struct cli *c)
+{
+    json_auto_t *files = api_hint(c, "/api/v1/files?limit=1");
+
+    if (json_array_size(json_object_get(files, "items")) > 0)
+        cli_note(c, "Every member can download all files of this node; `firn "
+                    "ls` lists them.");
+}
+
 /* `name` may be NULL for any cluster. */
 static bool is_member_of(const json_t *cluster, const char *name)
 {
@@ -272,6 +282,8 @@ static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
         e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);
     if (e == ERR_OK)
         e = invite(c, invitation, may_exist ? json_boolean(!exists) : NULL, em);
+    if (e == ERR_OK && !exists)
+        note_files_open_to_members(c);
     if (e == ERR_OK)
         warn_if_open(c);
     return e;
@@ -546,6 +558,8 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
         e = check_identity(c, was_member, start_ms, em);
     if (e == ERR_OK) {
         report_join(c, was_member);
+        if (!was_member)
+            note_files_open_to_members(c);
         report_unlisted(c, report);
         warn_if_open(c);
     }
@@ -582,7 +596,7 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
     bool stays_closed = opts_has(o, "stay-closed");
-    json_auto_t *cluster = NULL;
+    json_auto_t *cluster = NULL, *images = NULL;
     /* A login of the cluster ends with the membership, so this request comes first. */
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
@@ -590,12 +604,19 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
         e = drain_confirm_loss(c, o, NULL, &(uint64_t){0}, em);
     if (e != ERR_OK)
         return e;
+    images = api_hint(c, "/api/v1/images?limit=1");
     e = api_call(c, "DELETE",
                  stays_closed ? CLUSTER_PATH "?stay_closed=true" : CLUSTER_PATH,
                  NULL, NULL, em);
     if (e != ERR_OK)
         return explain_no_cluster(c, e, em);
     cli_note(c, "Left the cluster.");
+    if (json_array_size(json_object_get(images, "items")) > 0)
+        cli_note(c, "This node does not list the cluster's images, but keeps "
+                    "its replicas; see `firn tags`.\n"
+                    "  list one again: firn images add NAME:VERSION "
+                    "image:NAME:VERSION\n"
+                    "  release one:    firn untag image:NAME:VERSION");
     warn_about_rejoin(json_object_get(cluster, "join"));
     return ERR_OK;
 }
@@ -1362,9 +1383,9 @@ static const struct cmd cluster_subcommands[] = {
      .summary = "leave the cluster",
      .help =
          "Leave the cluster. This node keeps its files, documents, shares and\n"
-         "access rule; see `firn help access`. If an image has no replica on\n"
-         "another node, the command prints a warning and, on a terminal, asks\n"
-         "for confirmation; see `firn cluster drain`.\n"
+         "access rule; see `firn help access`. If the remaining members would\n"
+         "have no replica of an image, the command prints a warning and, on a\n"
+         "terminal, asks for confirmation; see `firn cluster drain`.\n"
          "\n"
          "A node with an invitation in /etc/firn/join or in its settings "
          "tries\n"

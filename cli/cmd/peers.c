@@ -227,9 +227,7 @@ static void put_cluster(struct cli *c, const json_t *v)
     if (term_is_tty(stdout) && api_hint_lacks_cluster(c))
         put("cluster", "this node is not in a cluster");
     else
-        put("cluster", api_flag(v, "member")
-                           ? "member"
-                           : "not a member (see cluster.secret)");
+        put("cluster", api_flag(v, "member") ? "member" : "not a member");
 }
 
 /* Prints the rates over 1, 10 and 60 seconds. */

@@ -63,32 +63,36 @@ void cli_note_relay(const struct cli *c, const char *what, const char *url)
                  (int)strcspn(url, " \n"), url);
 }
 
-static void note_open_share(const struct cli *c, const char *expires,
-                            const char *id)
+static void note_open_share(const struct cli *c, const char *right,
+                            const char *expires, const char *id)
 {
     char end[32] = "you revoke the share";
 
     if (strlen(expires) >= sizeof "2026-01-31T12:00")
         snprintf(end, sizeof end, "%.10s %.5s UTC", expires, expires + 11);
     cli_note(c,
-             "Anyone with the ticket can download until %s.\n"
+             "Anyone with the ticket can %s until %s.\n"
              "To revoke the share, run this on the node that made it:\n"
              "  firn shares --revoke %.12s",
-             end, id);
+             right, end, id);
 }
 
 void cli_note_share(const struct cli *c, const json_t *response, const char *id)
 {
     const char *readers = api_str(response, "readers");
+    const char *right = strcmp(api_str(response, "mode"), "write") == 0
+                            ? "read and write"
+                            : "download";
 
     if (strcmp(readers, "anyone") == 0)
         cli_note(
             c,
-            "Anyone with the ticket can download, without a time limit: this "
+            "Anyone with the ticket can %s, without a time limit: this "
             "node is\n"
-            "open to all nodes. To restrict access, see `firn help access`.");
+            "open to all nodes. To restrict access, see `firn help access`.",
+            right);
     else if (strcmp(readers, "ticket") == 0)
-        note_open_share(c, api_str(response, "expires"), id);
+        note_open_share(c, right, api_str(response, "expires"), id);
     else if (*readers != '\0')
         cli_note(c,
                  "This ticket grants no access: only %s can download with it.\n"

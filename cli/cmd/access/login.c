@@ -57,7 +57,12 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
                  (is_first && strcmp(kind, "token") == 0);
     if (!is_refused)
         return ERR_OK;
-    if (is_first)
+    if (geteuid() == 0 && strcmp(kind, "local") == 0)
+        err_set(em, "Setting a password needs the node's owner token, which "
+                    "was not found.\n"
+                    "Set FIRN_DATA_DIR to the node's data_dir, and run the "
+                    "command again.");
+    else if (is_first)
         err_set(em, "Setting the first password needs root or the account that "
                     "runs the node.\n"
                     "Run `sudo firn passwd` on the node's machine.\n"

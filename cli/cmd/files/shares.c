@@ -213,8 +213,8 @@ const struct cmd shares_commands[] = {
          "\n"
          "In a pipe, the tab-separated fields are id, kind, size in bytes, "
          "time\n"
-         "of expiry, downloads and name. Unknown values are empty, and so is\n"
-         "the time for a share that lasts until it is revoked.",
+         "of expiry, downloads and name. Unknown values are empty. A share\n"
+         "that lasts until it is revoked expires in the year 9999.",
      .options = shares_options,
      .exec = cmd_shares},
     {0},

@@ -362,11 +362,14 @@ static void reply_value_error(struct call *c, const struct doc_value_job *v)
     if (!v->has_item || v->wait_ms == 0) {
         reply_doc_err(c, &v->ref, SUBJECT_DOC_KEY);
     } else if (e == ERR_TIMEOUT || e == ERR_NOT_FOUND || e == ERR_UNREACHABLE) {
-        reply_problem(c, PROBLEM_DOC_VALUE_MISSING, "%s",
-                      e == ERR_TIMEOUT ? "no peer delivered the value in time"
-                      : e == ERR_NOT_FOUND
-                          ? "no online peer has the value"
-                          : "no peer of the document is online");
+        reply_problem(
+            c, PROBLEM_DOC_VALUE_MISSING, "%s%s",
+            e == ERR_TIMEOUT     ? "no peer delivered the value in time"
+            : e == ERR_NOT_FOUND ? "no online peer has the value"
+                                 : "no peer of the document is online",
+            v->has_author ? "; if the value has been replaced or deleted, only "
+                            "members of the writer's cluster can get it"
+                          : "");
     } else if (e == ERR_NO_SPACE) {
         /* Clients skip a missing value, but end an export at an error of the store. */
         reply_problem(c, PROBLEM_DOC_VALUE_MISSING,

@@ -25,7 +25,7 @@ test('with a password, loopback clients other than the owner must log in', async
   const owner = { FIRN_DATA_DIR: node.dir };
 
   // A caller without a login may not set the first password.
-  await node.fails(['passwd'], 1, /needs root or the account that runs the node/,
+  await node.fails(['passwd'], 1, /FIRN_DATA_DIR/,
     { input: 'mine mine\n' });
   assert.equal((await node.call('PUT', '/api/v1/users/admin',
     { json: { password: 'mine mine' } })).body.code, 'owner_required');

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { formCluster, startNode, startNodes, startWithSecret, untilLinked } from '../lib/cluster.mjs';
+import { startNode, startNodes, startWithSecret, untilLinked } from '../lib/cluster.mjs';
 import { ticketWith } from '../lib/docs.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -63,10 +63,17 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     }
     assert.equal(await finds(neighbour, secret), true);
 
-    await formCluster([node, neighbour]);
+    const created = await node.succeed(['cluster', 'new']);
+    const joined = await neighbour.succeed(['cluster', 'join', '-'], { input: created.out });
+    for (const { err } of [created, joined]) assert.match(err, /Every member can download all files of this node/);
     await untilLinked(node, neighbour);
     assert.equal(await search(neighbour, 'shared.txt'), 1);
     await until('the member lists the image', async () => (await neighbour.api('GET', '/images')).items.length === 1);
+
+    // The advice at the end of the membership brings the image back.
+    const advice = /firn (images add .*)/.exec((await node.succeed(['cluster', 'leave', '--yes'])).err)[1];
+    await node.succeed(advice.replaceAll('NAME:VERSION', 'os:1').split(' '));
+    assert.equal((await node.api('GET', '/images/os/1')).state, 'complete');
   });
 
   test('a neighbour learns only a hash that a user has given without a source', async (t) => {

@@ -55,7 +55,7 @@ function ImageList() {
   for (const im of loaded.data?.versions ?? []) byName.set(im.name, [...byName.get(im.name) ?? [], im]);
   const rows = [...byName.values()].map((versions) => ({ versions, latest: latestOf(versions) }));
   return html`
-    <${Page} title="Images" about="Disks of VMs, with versions and replicas. All nodes have the same list." actions=${html`
+    <${Page} title="Images" about="Disks of VMs, with versions and replicas. All members of a cluster have the same list." actions=${html`
       <${CopyButton} text=${curl('GET', routes.images())} what="Curl command" label="curl" />
       <${Button} kind="primary" icon="plus" scope="images:write" onClick=${() => addImage()}>Add image<//>`}>
       <${Additions} list=${additions} />

@@ -108,8 +108,8 @@ export const chooseInvitation = () => ask({
 const createCluster = () => ask({
   title: 'Create a cluster', confirm: 'Create',
   body: html`
-    <p>This node becomes the first member. It keeps its files and documents, and only members can
-      read them from then on.</p>
+    <p>This node becomes the first member. It keeps its files and documents, and every node that
+      joins can read them.</p>
     <${Field} label="Cluster name" name="name" placeholder="firn" maxlength="63" />`,
   async run({ name }) {
     await call('POST', routes.ownCluster(), name.trim() ? { name: name.trim() } : {});
@@ -156,6 +156,7 @@ async function join({ code, address }) {
 const joinCluster = () => ask({
   title: 'Join a cluster', confirm: 'Join', run: join,
   body: html`
+    <p>Every member of the cluster will be able to read the files of this node.</p>
     <${Field} label="Invitation" name="code" rows="4" required placeholder="firn cluster join …"
       hint="Paste the invitation or the whole command, as a member shows it under Add node." />
     <${Field} label="Address of a member (optional)" name="address" placeholder="IP or IP:PORT"
