@@ -45,6 +45,9 @@
  * be changed while the timer is running. */
 #define EXPIRY_POLL_MS 10000
 
+/* A request that waits for a peer's proof of membership is checked this often. */
+#define PROOF_POLL_MS 20
+
 /* ---- the file -----------------------------------------------------------
  *
  *     firn-access 1
@@ -529,18 +532,27 @@ static bool was_reported(struct node_access *a, const struct node_id *peer,
     return false;
 }
 
+/* With cluster.secret, a refused peer may be a member that has had no link to prove it. Returns true
+ * while this node opens such a link, which takes at most the time limit of a dial. */
+static bool seek_proof(struct node *n, const struct node_id *peer)
+{
+    if (node_access_rule(n) == ACCESS_LIST || n->peers == NULL ||
+        !core_awaits_proof(peers_core(n->peers), peer))
+        return false;
+    peers_reach(n->peers, peer);
+    return true;
+}
+
+static void on_proof_poll(struct timer *t, void *arg)
+{
+    node_access_resume(arg);
+}
+
 static void report_refusal(struct node *n, const struct node_id *peer,
                            const struct hash *id, bool is_doc)
 {
     char who[NODE_ID_HEX_SIZE], what[HASH_TEXT_SIZE];
 
-    /* The peer may be a member that has had no link to prove it. The peer's next attempt then
-     * succeeds; otherwise that attempt is reported. */
-    if (node_access_rule(n) != ACCESS_LIST && n->peers != NULL &&
-        core_awaits_proof(peers_core(n->peers), peer)) {
-        peers_reach(n->peers, peer);
-        return;
-    }
     if (was_reported(&n->access, peer, id))
         return;
     node_id_hex(peer, who);
@@ -619,6 +631,11 @@ enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
         note_grant(n, peer);
     if (e != ERR_ACCESS)
         return e;
+    if (seek_proof(n, peer)) {
+        if (!timer_is_active(n->access.proof_poll))
+            timer_start(n->access.proof_poll, PROOF_POLL_MS);
+        return ERR_AGAIN;
+    }
     report_refusal(n, peer, h, false);
     return node_is_member(n, peer) ? ERR_ACCESS : ERR_NOT_FOUND;
 }
@@ -670,7 +687,9 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
         note_grant(n, a->peer);
         return true;
     }
-    report_refusal(n, a->peer, &id, true);
+    /* A member repeats its sync. */
+    if (!seek_proof(n, a->peer))
+        report_refusal(n, a->peer, &id, true);
     return false;
 }
 
@@ -901,6 +920,8 @@ enum err node_access_open(struct node *n, struct errmsg *em)
     char path[PATH_MAX + 16];
     enum err e = timer_new(n->loop, on_expiry, n, &n->access.expiry);
 
+    if (e == ERR_OK)
+        e = timer_new(n->loop, on_proof_poll, n, &n->access.proof_poll);
     if (e != ERR_OK)
         return e;
     path_of(n, CURRENT_FILE, path);
@@ -928,6 +949,7 @@ void node_access_close(struct node *n)
     while (a->tickets_len > 0)
         drop_ticket(a, &a->tickets[a->tickets_len - 1]);
     timer_free(a->expiry);
+    timer_free(a->proof_poll);
     free(a->tickets);
     free(a->nodes);
     *a = (struct node_access){0};

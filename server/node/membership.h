@@ -197,7 +197,9 @@ struct node_access {
     size_t tickets_len;
     bool follows_store;
     struct timer *expiry; /* fires when the next ticket expires */
-    struct {              /* recent refusals, to avoid repeated reports */
+    struct timer
+        *proof_poll; /* runs while a request waits for a proof of membership */
+    struct {         /* recent refusals, to avoid repeated reports */
         struct node_id peer;
         struct hash id;
         uint64_t reported_ms;

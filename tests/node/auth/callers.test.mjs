@@ -117,7 +117,8 @@ async function requests(node, outsider) {
     system('POST', '/docs/image-catalogue/entries', line),
     system('DELETE', '/docs/image-catalogue/entries/k'),
     system('PUT', '/docs/image-catalogue/policy', { json: { fetch: 'everything' } }),
-    system('POST', '/docs/image-catalogue/share', { json: { mode: 'write' } }),
+    system('POST', '/docs/image-catalogue/share', { json: { mode: 'read' } }),
+    { ...system('POST', '/docs/image-catalogue/share', { json: { mode: 'write' } }), allowed: 409 },
   ];
 }
 

@@ -71,7 +71,9 @@ test('a cluster in which two members have no control link to each other', async 
       assert.equal(status, 200, JSON.stringify(body));
       assert.match(String(body), /^firn_cluster_members/m);
     }
-    assert.equal(all[0].__meta_firn_label_my_rack, 'r0');
+    // The labels need node:read.
+    const [{ labels }] = (await a.call('GET', '/prometheus/targets')).body;
+    assert.deepEqual([all[0], labels].map((it) => it.__meta_firn_label_my_rack), [undefined, 'r0']);
     for (const path of ['metrics', 'api/v1/node']) {
       assert.equal((await a.call('GET', `/api/v1/nodes/${far.id}/${path}`, scraper)).status, 403);
     }

@@ -103,10 +103,13 @@ TEST(lib_blobs, a_blob_goes_from_node_to_node_in_one_process)
     CHECK_EQ_U64(seen.bytes, LARGE);
     CHECK_EQ_U64(seen.size, LARGE);
 
-    /* The other way to say the same: a hash, and who has it. */
+    /* The other way to say the same: a hash, and who has it. The blob must be shared. */
     CHECK_EQ_U64(firn_addresses(a, at, 1), 1);
     CHECK_FIRN(firn_add(a, bytes, 1000, hash, &error));
     options = (struct firn_get_options){.peers = peers};
+    CHECK_REFUSED(firn_get(b, hash, path, &options, &error), FIRN_NOT_FOUND);
+    firn_free(ticket);
+    CHECK_FIRN(firn_ticket(a, hash, &ticket, &error));
     CHECK_FIRN(firn_get(b, hash, path, &options, &error));
     check_file(path, bytes, 1000);
     firn_free(ticket);
