@@ -289,7 +289,8 @@ test('the client writes no file from a malformed sparse response', async (t) => 
 });
 
 test('get continues after the repair of damage, and exits with 5 without one', async (t) => {
-  const [node, other] = await Promise.all([withSocket(t), Firnd.start(t)]);
+  const cluster = 'repair.test';
+  const [node, other] = await Promise.all([withSocket(t, { cluster }), Firnd.start(t, { cluster })]);
   const options = { url: node.url(''), cwd: tempDir(t) };
   const { hash } = await node.addBytes(disk);
   await other.addBytes(disk);

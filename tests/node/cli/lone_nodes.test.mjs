@@ -46,7 +46,7 @@ test('two nodes without a cluster', async (t) => {
     const ticket = out.trim();
     assert.match(err, /until you revoke the share\./);
     assert.match(await screenOf(atlas, 'access'), /^members\s+This node is not in a cluster.*document +never +notes/s);
-    assert.equal((await atlas.output(['shares'])).split('\t')[3], '');
+    assert.match((await atlas.output(['shares'])).split('\t')[3], /^9999-/);
 
     await atlas.succeed(/firn (shares --revoke \w+)/.exec(err)[1].split(' '));
     for (const args of [['join', ticket, 'notes'], ['sync', 'notes']])

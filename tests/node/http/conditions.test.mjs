@@ -194,7 +194,7 @@ test('a single node', async (t) => {
       ['PUT', '/images/os/1/placement', (n) => ({ replicas: n })],
       ['PUT', '/images/os/2/placement', (n) => ({ replicas: 'auto', minimum: n })],
       ['PUT', '/tags/t', (n) => ({ hash: hashOf(n) })],
-      ['PUT', '/access', (n) => ({ peers: n === 1 ? 'anyone' : [node.id] })],
+      ['PUT', '/access', (n) => ({ peers: n === 1 ? 'members' : [node.id] })],
       ['PATCH', '/limits', (n) => ({ upload_bytes_per_s: n * 1e9 })],
       ['PUT', '/schedules', (n) => ({ items: [{ from: `0${n}:00`, to: '09:00', upload_bytes_per_s: 1e9 }] })],
       ['PATCH', `/transfers/${id}`, (n) => ({ max_bps: n * 1e6 })],
