@@ -23,7 +23,7 @@ declare namespace Rest {
   type ClusterJoin = { "code": string; "addresses"?: (string)[] };
   type Invitation = { "id": string; "made_by": string; "created": string; "expires": string; "reusable": boolean; "ephemeral": boolean; "consumer"?: boolean; "replace"?: boolean; "used_by": string | null; "used"?: string | null; "created_by"?: Creator };
   type InvitationAdd = { "expires_s"?: number; "reusable"?: boolean; "ephemeral"?: boolean; "replace"?: boolean; "consumer"?: boolean; "addresses"?: (string)[] };
-  type Access = { "peers": AccessPeers; "open_without_cluster": boolean; "tickets": ({ "kind": "blob" | "sequence" | "document"; "id": string; "created": string; "expires": string | null })[] };
+  type Access = { "peers": AccessPeers; "open_without_cluster": boolean; "tickets": ({ "kind": "blob" | "sequence" | "document"; "id": string; "created": string; "expires": string })[] };
   type ShareOpened = boolean;
   type ShareReaders = "anyone" | "ticket" | "members" | "listed";
   type ShareExpires = string | null;
@@ -127,7 +127,7 @@ declare namespace Rest {
   type FileTotal = { "items": number; "folders": number; "files": number; "bytes": Bytes };
   type PartOf = { "hash": Hash; "name": string | null } | null;
   type FolderEntry = { "name": string; "path"?: string; "path_b64"?: string; "kind": "file" | "folder" | "link"; "size": number | null; "files": number; "held": boolean; "hash"?: Hash; "target"?: string; "target_b64"?: string };
-  type Share = { "id": string; "kind": "file" | "folder" | "document"; "name": string | null; "size": number | null; "created": Time; "expires": string | null; "downloads": number | null };
+  type Share = { "id": string; "kind": "file" | "folder" | "document"; "name": string | null; "size": number | null; "created": Time; "expires": string; "downloads": number | null };
   type Blob = { "hash": Hash; "format": Format; "size": number | null; "state": BlobState; "held_bytes": Bytes; "allocated_bytes"?: Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time };
   type CacheFigures = { "blobs": number; "bytes": Bytes; "allocated": Bytes; "hits": number; "misses": number; "evictions": number };
   type Cache = { "policy": "lru" | "lfu" | "fifo"; "blobs": number; "bytes": Bytes; "allocated": Bytes; "hits": number; "misses": number; "evictions": number; "cluster": { "blobs": number; "bytes": Bytes; "allocated": Bytes; "hits": number; "misses": number; "evictions": number; "reporting": number; "not_reporting": number }; "nodes": ({ "id": NodeId; "name": string; "self": boolean; "state": MemberState; "reported_at": string | null; "cache": CacheFigures | null })[] };
