@@ -56,4 +56,21 @@ export const CHANGES = [
     upgrade: 'Share the document without --write, or share a document of your own.',
     steps: { 'cedar: firn docs share -q --write metadata': ['exit: 0 -> 1'] },
   },
+  {
+    reason: 'A share delivers only the current value of each key, so that a deleted secret does not reach a later guest.',
+    upgrade: 'Read superseded values on a member.',
+    steps: {
+      'oak: firn docs get reports status --author $atlas_author': ['exit: 0 -> 6'],
+      'oak: firn docs export reports --author $atlas_author': ['exit: 0 -> 6'],
+    },
+  },
+  {
+    reason: 'A node without a cluster shares nothing with the local network.',
+    upgrade: 'Form a cluster if the nodes must exchange names, images or the shared documents.',
+    steps: {
+      "oak: firn status | sed -E 's/[0-9.]+ ([KMGTP]i)?B/SIZE/g'": [
+        'out.3.0: "cluster    none: any node on the local network shares the documents (`firn cluster new` creates a cluster)"' +
+        ' -> "cluster    none (`firn cluster new` creates a cluster)"'],
+    },
+  },
 ];
