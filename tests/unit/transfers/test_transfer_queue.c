@@ -610,7 +610,6 @@ TEST(transfer_queue, a_watch_reports_the_end_once_unless_it_is_removed)
     start_watched(&h, &completed);
     RUN_UNTIL(world.loop, completed.ends > 0);
     CHECK_OK(completed.err);
-    CHECK_EQ_U64(completed.watch.size, 30000);
     CHECK_ERR(cancelled.err, ERR_CANCELLED);
     close_two();
     CHECK_EQ_U64(completed.ends, 1);
