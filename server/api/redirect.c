@@ -25,6 +25,8 @@ static enum err follow_download(struct redirect_job *r)
     struct begun_downloads *all = r->job.daemon->downloads;
     const struct begun_download *d = begun_downloads_find(all, &r->download);
 
+    if (d == NULL && r->role == REDIRECT_RESUMES)
+        d = begun_downloads_find(all, &r->nameless);
     if (d != NULL && continues_download(r, d))
         memcpy(r->target, d->target, sizeof r->target);
     if (r->role == REDIRECT_INSPECTS)
@@ -65,14 +67,15 @@ static enum redirect_role role_of(const struct call *c)
                                                           : REDIRECT_RESUMES;
 }
 
-static void identify_download(const struct call *c, struct hash *out)
+static void identify_download(const struct call *c, const char *caller,
+                              struct hash *out)
 {
     const char *agent = call_header(c, "User-Agent");
     char client[CALL_CLIENT_SIZE], text[URI_MAX + 1024];
 
     call_client(c, client);
     snprintf(text, sizeof text, "%s\n%s\n%s\n%.256s\n%.*s", client,
-             c->caller.node, c->caller.name, agent != NULL ? agent : "",
+             c->caller.node, caller, agent != NULL ? agent : "",
              (int)strcspn(c->target, "?"), c->target);
     hash_bytes(text, strlen(text), out);
 }
@@ -84,7 +87,8 @@ void *redirect_job_new(struct call *c, size_t size, job_fn *run)
     if (r == NULL)
         return NULL;
     r->role = role_of(c);
-    identify_download(c, &r->download);
+    identify_download(c, c->caller.name, &r->download);
+    identify_download(c, "", &r->nameless);
     return r;
 }
 

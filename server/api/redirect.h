@@ -31,6 +31,8 @@ enum redirect_role {
 struct redirect_job {
     struct http_job job;
     struct hash download; /* identifies the client and the requested path */
+    /* The same without the caller's name. Up to 0.9.0, a node without a password ignored tokens. */
+    struct hash nameless;
     enum redirect_role role;
     /* ---- */
     /* Below /api/v1/, encoded, and possibly with a query: "blobs/HASH". */
