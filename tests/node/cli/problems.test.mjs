@@ -184,8 +184,9 @@ test('the checks use exactly the codes of the table', () => {
 test('errors of passwords and logins name the user, the role and the remedy', async (t) => {
   const node = await startNode(t, { name: 'atlas' });
   // Without input, a command that asked for the password first would end with a usage error.
-  await node.fails(['passwd'], code.failed,
-    /^firn: Setting the first password needs root.*\n +Run `sudo firn passwd`/);
+  await node.fails(['passwd'], code.failed, process.getuid() === 0
+    ? /^firn: Setting a password needs the node's owner token.*\n +Set FIRN_DATA_DIR/
+    : /^firn: Setting the first password needs root.*\n +Run `sudo firn passwd`/);
   await setPassword(node);
   await setPassword(node, PASSWORD, 'vera', 'viewer');
   const env = { HOME: tempDir(t) };
