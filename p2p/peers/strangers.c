@@ -271,7 +271,7 @@ void strangers_greet(struct link *l)
 }
 
 /* Without a secret every node passes the proof, so the node must also be on the
- * local network, as core_update_member() requires. */
+ * local network. It then becomes a peer, but no member. */
 static void check_proof(struct link *l, const struct node_frame *f)
 {
     const struct peers *p = l->peers;

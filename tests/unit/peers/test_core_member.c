@@ -4,7 +4,7 @@
 
 #define CONN 7
 
-static void greet_from(struct rig *r, size_t i, enum peer_source source)
+static void greet(struct rig *r, size_t i)
 {
     struct buf b = rig_buf();
     struct node_hello h = {.version = NODE_VERSION,
@@ -13,15 +13,10 @@ static void greet_from(struct rig *r, size_t i, enum peer_source source)
                            .name = {"peer", 4},
                            .agent = {"firn/9", 6}};
 
-    rig_seen_from(r, i, CORE_SEEN, source);
+    rig_seen_from(r, i, CORE_SEEN, PEER_SOURCE_MDNS);
     rig_up(r, i, CONN, true, true);
     CHECK_OK(node_write_hello(&b, &h));
     rig_frame(r, CONN, &b);
-}
-
-static void greet(struct rig *r, size_t i)
-{
-    greet_from(r, i, PEER_SOURCE_MDNS);
 }
 
 static void prove(struct rig *r, size_t i, const char *secret)
@@ -186,29 +181,20 @@ TEST(core_member, the_proof_follows_the_greeting)
 }
 
 /* Everybody knows the secret of those who have none. */
-TEST(core_member, without_a_secret_those_who_are_near_belong_to_it)
+TEST(core_member, without_a_secret_not_even_a_nearby_peer_is_a_member)
 {
     struct rig r;
 
     rig_init(&r);
     cluster_key("", "member", "", &r.cfg.cluster);
     r.cfg.is_open = true;
-    CHECK_OK(addr_parse("198.51.100.7:8421", &r.addr[HIGHER], NULL));
     rig_start(&r);
 
     greet(&r, LOWER);
     prove(&r, LOWER, "");
-    CHECK(rig_peer(&r, LOWER)->is_member);
-    rig_down(&r, CONN, ERR_TIMEOUT);
-
-    greet_from(&r, HIGHER, PEER_SOURCE_EXCHANGE);
-    prove(&r, HIGHER, "");
-    CHECK(rig_state(&r, HIGHER) == PEER_CONNECTED);
-    CHECK(!rig_peer(&r, HIGHER)->is_member);
-    /* It is on the same cable, with an address of the internet. */
-    rig_seen_from(&r, HIGHER, CORE_SEEN, PEER_SOURCE_LAN);
-    CHECK(rig_tells(&r, HIGHER, CORE_NEWS_MEMBER));
-    CHECK(rig_peer(&r, HIGHER)->is_member);
+    CHECK(rig_state(&r, LOWER) == PEER_CONNECTED);
+    CHECK(!rig_tells(&r, LOWER, CORE_NEWS_MEMBER));
+    CHECK(!rig_peer(&r, LOWER)->is_member);
     rig_clear(&r);
 }
 

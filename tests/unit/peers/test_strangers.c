@@ -1,5 +1,5 @@
 /* A node that is known only by its address becomes a peer only if it is a
- * member. */
+ * member, or if both nodes are local and have no cluster. */
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -39,14 +39,19 @@ static const struct peer *peer_of(const struct pnode *n, const struct pnode *of)
 
 static void check_meet(const char *secret)
 {
+    bool is_member = *secret != '\0';
     struct pnode a, b;
 
     world_open(&w);
     open_with(&a, 1, secret);
     open_with(&b, 2, secret);
     peers_seen_at(a.peers, &b.at, 1);
-    RUN_UNTIL(w.loop, are_connected(&a, &b) && peer_of(&a, &b)->is_member &&
-                          peer_of(&b, &a)->is_member);
+    RUN_UNTIL(w.loop, are_connected(&a, &b) &&
+                          peer_of(&a, &b)->is_member == is_member &&
+                          peer_of(&b, &a)->is_member == is_member &&
+                          *peer_of(&a, &b)->name != '\0' &&
+                          *peer_of(&b, &a)->name != '\0' &&
+                          a.news[CORE_NEWS_DISCOVERED] > 0);
     CHECK(peer_of(&a, &b)->discovered_by == PEER_SOURCE_STATIC);
     CHECK_STR(peer_of(&a, &b)->name, "node 2");
     CHECK_STR(peer_of(&b, &a)->name, "node 1");

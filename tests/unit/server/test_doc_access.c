@@ -3,8 +3,8 @@
 #include "server/node/node.h"
 #include "test.h"
 
-/* Until the change ends, a joining node has the documents of its new cluster, but the open rules
- * of a node without a cluster. */
+/* Until the change ends, a joining node has the documents of its new cluster, but not yet its
+ * member list. */
 TEST(doc_access, no_peer_writes_a_shared_document_while_the_cluster_changes)
 {
     static char no_secret[1];
@@ -14,6 +14,8 @@ TEST(doc_access, no_peer_writes_a_shared_document_while_the_cluster_changes)
     struct doc_access write = {
         .peer = &peer, .doc = &doc, .is_shared = true, .is_write = true};
 
+    CHECK(!node_may_access_doc(&write, &node));
+    node.key.id = peer; /* the only member of a node that has no links */
     CHECK(node_may_access_doc(&write, &node));
     node.cluster.is_superseded = true;
     CHECK(!node_may_access_doc(&write, &node));
