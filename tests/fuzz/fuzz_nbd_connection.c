@@ -407,7 +407,9 @@ static void open_node(void)
         disk[i] = i < ZEROS_BEGIN || i >= ZEROS_END ? i % 251 + 1 : 0;
     list_init(&waits);
     snprintf(flag, sizeof flag, "--nbd.listen=unix:%s/nbd", fuzz_dir());
-    real_start((const char *const[]){flag, NULL}, true);
+    /* A node without a cluster would fetch no missing data. */
+    real_start((const char *const[]){flag, "--cluster.secret=fuzz", NULL},
+               true);
     REQUIRE(atexit(close_node) == 0);
     REQUIRE_OK(buf_printf(&real.request,
                           "PUT /api/v1/images/a/1 HTTP/1.0\r\n"
