@@ -36,7 +36,7 @@ struct gossip_topic;
  * waits for the announcement; Firn also looks for contents by itself. */
 #define LIVE_READY_MAX 65536
 
-/* What a LIVE_CONTENT_READY adds about its value (receipts.h). The numbers are on the wire. */
+/* A LIVE_CONTENT_READY can carry this note about its value (receipts.h). The numbers are on the wire. */
 enum live_note {
     LIVE_NO_NOTE,
     LIVE_CONFIRM_REQUEST, /* the sender has the value, but no receipt */

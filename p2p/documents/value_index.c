@@ -121,7 +121,7 @@ static enum err set_slot(struct value_index *v, const void *key,
     return map_set(&v->by_hash, key, (void *)bits);
 }
 
-/* What a slot becomes if no entry has its hash. */
+/* Returns the new state of a slot whose hash no entry has. */
 static struct slot vacate_slot(struct slot slot)
 {
     bool was_value =
@@ -164,7 +164,7 @@ static enum doc_value classify_stored(const struct docs *d,
     return c->has_receipt ? DOC_VALUE_RECEIVED : DOC_VALUE_OF_GUEST;
 }
 
-/* What a slot becomes if the entry of `c` is superseded or removed. */
+/* Returns the new state of a slot after the entry of `c` is superseded or removed. */
 static struct slot release_slot(struct slot slot, const struct doc_change *c)
 {
     bool is_removed = c->kind == DOC_CHANGE_REMOVED;

@@ -18,5 +18,5 @@ ERR_RESULT enum err doc_has_receipt(struct db *db, int64_t doc,
                                     const struct node_id *author,
                                     const struct hash *h, bool *out);
 
-/* Those of all documents and authors. */
+/* Delete the blob's receipts, for all documents and authors. */
 ERR_RESULT enum err doc_delete_receipts(struct db *db, const struct hash *h);

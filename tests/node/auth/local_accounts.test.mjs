@@ -1,4 +1,4 @@
-// What the accounts of a node's machine may do while the node has no password.
+// These tests check the rights of local accounts while the node has no password.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -25,7 +25,8 @@ test('with a password, loopback clients other than the owner must log in', async
   const owner = { FIRN_DATA_DIR: node.dir };
 
   // A caller without a login may not set the first password.
-  await node.fails(['passwd'], 1, /FIRN_DATA_DIR/,
+  await node.fails(['passwd'], 1,
+    process.getuid() === 0 ? /needs the node's owner token/ : /needs root or the account that runs the node/,
     { input: 'mine mine\n' });
   assert.equal((await node.call('PUT', '/api/v1/users/admin',
     { json: { password: 'mine mine' } })).body.code, 'owner_required');

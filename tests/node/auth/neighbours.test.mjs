@@ -1,4 +1,4 @@
-// What linked nodes exchange if they have no common cluster: only what was shared.
+// Linked nodes without a common cluster exchange only what was shared.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -320,7 +320,7 @@ async function secretsOf({ node, objects, shared, searched = [] }) {
   return [...binary, ...binary.map(([what, data]) => [what, hex(data)]), ...Object.entries(texts).filter(([, text]) => text)];
 }
 
-/** What the non-member has learned on any of its connections, whichever side has dialled. */
+/** Returns what the non-member has learned on any of its connections, whichever side has dialled. */
 async function leaks(c) {
   const secrets = await secretsOf(c);
   return [...new Set(c.peer.connections.flatMap(({ alpn, transcript }) =>
@@ -328,7 +328,7 @@ async function leaks(c) {
 }
 
 /** Do what makes a node announce, search and gossip. Only a download by a bare hash may query
- * non-members, so there is none. Returns the hashes that the node has searched for in vain. */
+ * non-members, so there is none. Returns the hashes that the node has searched for unsuccessfully. */
 async function work({ node }) {
   const name = `${privateName(node)}-later`;
   const missing = await addNamed(origin, `${name}-revoked`);
