@@ -11349,6 +11349,7 @@ components:
         - blob_tagged
         - blob_partial
         - file_missing
+        - unsafe_entries
         - blob_busy
         - range_not_held
         - bandwidth_test_runs

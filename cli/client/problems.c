@@ -200,6 +200,7 @@ static const struct advice {
      "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
      "ID@IP:PORT`."},
     {"file_missing", SHOW, "Run the command again to add the missing file."},
+    {"unsafe_entries", SHOW, "`firn get` writes the other entries."},
     {"blob_busy", HIDE,
      "Wait for the file's transfer to end, or stop the transfer with `firn "
      "cancel`."},

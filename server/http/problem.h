@@ -297,6 +297,10 @@
       "A file of the folder is not on this node",                              \
       "Add the file that `detail` names with POST /api/v1/blobs, then send "   \
       "the list again.")                                                       \
+    X(UNSAFE_ENTRIES, "unsafe_entries", 409, false,                            \
+      "The folder has entries that are not safe to extract",                   \
+      "Add unsafe=skip for an archive without them. With format=tar, "         \
+      "unsafe=keep includes links that point outside the folder.")             \
     X(BLOB_BUSY, "blob_busy", 409, true, "The file is being written",          \
       "Wait for its transfer to end, or cancel the transfer.")                 \
     X(RANGE_NOT_HELD, "range_not_held", 409, true,                             \
