@@ -200,8 +200,9 @@
       "See `detail` for the reason.")                                          \
     X(CLUSTER_NOT_DRAINED, "cluster_not_drained", 409, false,                  \
       "The removal could lose content",                                        \
-      "GET /api/v1/cluster/members/{id}/drain has the loss report. Without "   \
-      "`drained`, the member is removed in any case.")                         \
+      "`loss` has the loss report. Drain the member with PUT "                 \
+      "/api/v1/cluster/members/{id}/drain, or accept the loss with "           \
+      "`force=true`.")                                                         \
     X(TICKET_NOT_FOUND, "ticket_not_found", 404, false,                        \
       "The share does not exist", "GET /api/v1/access lists all shares.")      \
     X(LOGIN_ENDS_HERE, "login_ends_here", 403, false,                          \
