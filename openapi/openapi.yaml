@@ -11336,6 +11336,7 @@ components:
         - image_not_found
         - image_exists
         - image_word_taken
+        - image_promoted
         - image_changes
         - image_needs_cluster
         - channel_unresolved

@@ -76,6 +76,9 @@ static const struct advice {
     {"channel_unresolved", SHOW,
      "Check the version with `firn images ls`, and run `firn images promote` "
      "again."},
+    {"image_promoted", SHOW,
+     "Move the channel with `firn images promote` or `firn images rollback`, "
+     "or delete it with `firn images rm NAME:CHANNEL`."},
     {"image_changes", SHOW, "Specify the version instead of the channel."},
     {"image_needs_cluster", HIDE,
      "Form a cluster with a node that has the image (`firn cluster new`), or "

@@ -86,6 +86,9 @@
     X(IMAGE_WORD_TAKEN, "image_word_taken", 409, false,                        \
       "A version and a channel cannot have the same name",                     \
       "Choose another name, or delete the existing version or channel first.") \
+    X(IMAGE_PROMOTED, "image_promoted", 409, false,                            \
+      "A channel points to this version",                                      \
+      "Promote another version to the channel, or delete the channel first.")  \
     X(IMAGE_CHANGES, "image_changes", 409, false,                              \
       "A disk cannot be opened by channel, because a channel can move",        \
       "Specify a version instead of a channel, so that the disk of a "         \
