@@ -11297,6 +11297,7 @@ components:
         - config_not_found
         - config_limit
         - config_in_use
+        - config_followed
         - config_unavailable
         - config_unreplicated
         - rollout_not_found

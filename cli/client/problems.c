@@ -128,6 +128,8 @@ static const struct advice {
     {"config_in_use", SHOW,
      "The file is released when its revision leaves the history, or after "
      "`firn publish --delete NAME`."},
+    {"config_followed", SHOW,
+     "Stop the followers first, or repeat the command with --force."},
     {"config_unavailable", SHOW,
      "Start a node that has a replica, or publish the content again."},
     {"config_unreplicated", SHOW,

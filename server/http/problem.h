@@ -237,6 +237,9 @@
       "The file belongs to a configuration",                                   \
       "The file is released when its revision leaves the history, or when "    \
       "the configuration is deleted.")                                         \
+    X(CONFIG_FOLLOWED, "config_followed", 409, false,                          \
+      "The configuration has running followers",                               \
+      "Stop the followers first, or repeat the request with force=true.")      \
     X(CONFIG_UNAVAILABLE, "config_unavailable", 503, true,                     \
       "The node cannot fetch the content of the revision",                     \
       "Start a node that has a replica, or publish the content again.")        \
