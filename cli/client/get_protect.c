@@ -115,8 +115,7 @@ enum err protection_init(struct protection *p, const struct opts *o,
     for (size_t i = 0; i < list->len; i++)
         exclude_note_received(&p->excludes, list->entries[i].path);
     mark_excluded(p, list);
-    exclude_warn(&p->excludes);
-    return ERR_OK;
+    return exclude_check(&p->excludes, em);
 }
 
 void protection_note_unused(const struct protection *p, const struct cli *c)

@@ -27,7 +27,7 @@ struct protection {
     size_t kept; /* local entries that remain because the sender skipped them */
 };
 
-/* The caller always clears `p`. Errors are those of exclude_load() and exclude_check_namesake(). */
+/* The caller always clears `p`. Errors are those of exclude_load() and of both checks in exclude.h. */
 ERR_RESULT enum err protection_init(struct protection *p, const struct opts *o,
                                     const char *target,
                                     const struct file_list *list,

@@ -28,6 +28,7 @@
 #include "cli/util/exclude.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
+#include "cli/util/tree_read.h"
 #include "cli/util/when.h"
 
 /* ---- firn add ---- */
@@ -114,14 +115,11 @@ static enum add_method choose_method(const struct opts *o,
     struct exclude_path path = {
         .source = name, .name_at = (size_t)(path_last_part(name) - name)};
     struct stat st;
-    bool is_excluded;
 
     if (strcmp(name, "-") == 0 || stat(name, &st) != 0)
         return ADD_BLOB;
     path.is_folder = S_ISDIR(st.st_mode);
-    is_excluded = exclude_matches(excludes, &path);
-    exclude_warn(excludes);
-    if (is_excluded)
+    if (exclude_matches(excludes, &path))
         return ADD_EXCLUDED;
     if (opts_has(o, "skip-unreadable") &&
         faccessat(AT_FDCWD, name, R_OK, AT_EACCESS) != 0)
@@ -389,10 +387,40 @@ static enum err check_path_options(const struct opts *o,
     return import_refuse_options(o, em);
 }
 
+static void ignore_note(void *arg, const char *path, const char *why)
+{
+}
+
+/* Each argument is stored separately, so the rules see all paths before the first is sent. A single
+ * folder checks them when it is read. Any other error occurs again when its argument is stored. */
+static enum err check_excludes(const struct opts *o,
+                               struct exclude_list *excludes, struct errmsg *em)
+{
+    const struct tree_read_config config = {
+        .opts = o, .excludes = excludes, .note = ignore_note};
+
+    for (size_t i = 0; excludes->len > 0 && i < opts_args(o); i++) {
+        const char *arg = opts_arg(o, i);
+        struct tree_list list = {0};
+        struct errmsg why = {0};
+        enum err e = ERR_OK;
+
+        if (choose_method(o, excludes, arg) == ADD_COLLECTION &&
+            opts_args(o) > 1)
+            e = tree_read(&arg, 1, &config, &list, &why);
+        tree_list_clear(&list);
+        if (e == ERR_INVALID) {
+            *em = why;
+            return cli_result(e, em, "add %s", arg);
+        }
+    }
+    return cli_result(exclude_check(excludes, em), em, "add");
+}
+
 static enum err add_arguments(struct cli *c, const struct opts *o,
                               struct exclude_list *excludes, struct errmsg *em)
 {
-    enum err first = ERR_OK, e = ERR_OK;
+    enum err first = ERR_OK, e;
     size_t len;
 
     if (opts_has(o, "tag") && opts_args(o) > 1) {
@@ -413,6 +441,9 @@ static enum err add_arguments(struct cli *c, const struct opts *o,
             check_path_options(o, excludes, arg, em) != ERR_OK)
             return cli_result(ERR_INVALID, em, "add %s", arg);
     }
+    e = check_excludes(o, excludes, em);
+    if (e != ERR_OK)
+        return e;
     for (size_t i = 0; i < opts_args(o) && !is_fatal(e); i += len) {
         uint64_t bytes;
 
@@ -749,7 +780,7 @@ static const struct opt add_options[] = {
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
     {"exclude-from", 0, "FILE", OPT_FILES,
-     "read exclude rules in the format of rsync"},
+     "read a list of rsync, or a .gitignore file"},
     {"skip-unreadable", 0, NULL, OPT_NOTHING,
      "skip unreadable files instead of failing"},
     {"times", 0, NULL, OPT_NOTHING,

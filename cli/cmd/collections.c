@@ -487,7 +487,7 @@ static const struct opt send_options[] = {
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
     {"exclude-from", 0, "FILE", OPT_FILES,
-     "read exclude rules in the format of rsync"},
+     "read a list of rsync, or a .gitignore file"},
     {"skip-unreadable", 0, NULL, OPT_NOTHING,
      "skip unreadable files instead of failing"},
     {"times", 0, NULL, OPT_NOTHING, "keep modification times"},
@@ -512,7 +512,8 @@ const struct cmd collections_commands[] = {
          "\n"
          "A rule of --exclude or --exclude-from is relative to the folder, or\n"
          "is a full path, such as /srv/*/.env. A rule that matches a file's\n"
-         "full path without being applied causes a warning.\n"
+         "full path without being applied is an error. A file whose name ends\n"
+         "in .gitignore has Git's rules, relative to the folder.\n"
          "\n"
          "When the same paths are sent again, only files whose size, times or\n"
          "inode have changed are read. If the command is interrupted, run it\n"

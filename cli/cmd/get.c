@@ -1168,7 +1168,7 @@ static const struct opt get_options[] = {
     {"exclude", 0, "PATTERN", OPT_FILES,
      "neither write nor delete these; can be repeated"},
     {"exclude-from", 0, "FILE", OPT_FILES,
-     "read exclude rules in the format of rsync"},
+     "read a list of rsync, or a .gitignore file"},
     {"dry-run", 'n', NULL, OPT_NOTHING,
      "list what would change, and change nothing"},
     {"checksum", 0, NULL, OPT_NOTHING,

@@ -440,7 +440,7 @@ static enum err plan_deletions(struct get_job *g, const char *target,
                  g->protection.kept, g->protection.kept == 1 ? "" : "s");
     planned = g->prune.pending;
     if (e == ERR_OK)
-        exclude_warn(&g->protection.excludes);
+        e = exclude_check(&g->protection.excludes, em);
     if (e == ERR_OK && planned > 0)
         protection_note_unused(&g->protection, g->c);
     if (e == ERR_OK && planned > 0 && planned <= max && g->list.files == 0)

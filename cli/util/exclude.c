@@ -14,7 +14,8 @@ enum err exclude_check_namesake(const struct exclude_list *l, struct slice top,
     for (size_t i = 0; i < l->len; i++) {
         const char *pattern = l->rules[i].pattern;
 
-        if (!l->rules[i].is_from_file || !exclude_begins_with_top(pattern, top))
+        if (!l->rules[i].is_from_file || l->rules[i].is_git ||
+            !exclude_begins_with_top(pattern, top))
             continue;
         err_set(em,
                 "the rule \"%.100s\" of --exclude-from is ambiguous, because "
@@ -90,6 +91,7 @@ static void note_miss(struct exclude_list *l, struct exclude_rule *r,
     free(r->missed);
     r->missed = exclude_full_path(p, &l->top);
     r->is_miss_specific = is_specific;
+    l->lacks_memory |= r->missed == NULL;
 }
 
 /* The first `len` rules have let the path pass. */
@@ -137,25 +139,49 @@ bool exclude_matches(struct exclude_list *l, const struct exclude_path *path)
     return is_excluded;
 }
 
-void exclude_warn(struct exclude_list *l)
+static const char *option_of(const struct exclude_rule *r)
 {
+    return r->is_from_file ? "--exclude-from" : "--exclude";
+}
+
+static const char *advise_on_miss(const struct exclude_rule *r)
+{
+    if (r->is_git)
+        return "The rules of a .gitignore file start inside the folder that "
+               "the command names. Name the folder that contains that file, or "
+               "add --exclude for this path.";
+    if (r->is_from_file && !r->is_include)
+        return "To exclude it, write its path as it is inside the folder, as "
+               "in "
+               "\"/dir/name\". To include it, put \"+ \" and that path before "
+               "the rule.";
+    return "Write the path as it is inside the folder, as in \"/dir/name\".";
+}
+
+enum err exclude_check(struct exclude_list *l, struct errmsg *em)
+{
+    if (l->lacks_memory)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < l->len; i++) {
+        const struct exclude_rule *r = &l->rules[i];
+
+        if (r->missed == NULL || (r->is_used && !r->is_miss_specific))
+            continue;
+        err_set(em,
+                "the rule \"%.100s\" of %s does not apply to %.200s, although "
+                "it seems to mean that path\n%s",
+                r->text, option_of(r), r->missed, advise_on_miss(r));
+        return ERR_INVALID;
+    }
     for (size_t i = 0; i < l->len; i++) {
         struct exclude_rule *r = &l->rules[i];
-        const char *option = r->is_from_file ? "--exclude-from" : "--exclude";
 
-        if (r->missed != NULL && (r->is_miss_specific || !r->is_used) &&
-            !r->is_miss_reported) {
-            cli_warn("the rule \"%.100s\" of %s is not applied to %.200s, "
-                     "although it matches that full path. Write the path as it "
-                     "is inside the folder.",
-                     r->text, option, r->missed);
-            r->is_miss_reported = true;
-        }
-        if (r->needs_parents && !r->is_include && !r->are_parents_reported) {
-            cli_warn("the rule \"%.100s\" of %s also matches through the "
-                     "folders above the one that the command names.",
-                     r->text, option);
-            r->are_parents_reported = true;
-        }
+        if (!r->needs_parents || r->is_include || r->are_parents_reported)
+            continue;
+        cli_warn("the rule \"%.100s\" of %s also matches through the folders "
+                 "above the one that the command names.",
+                 r->text, option_of(r));
+        r->are_parents_reported = true;
     }
+    return ERR_OK;
 }

@@ -20,11 +20,14 @@ struct exclude_rule {
     bool needs_folder;
     bool is_include;
     bool is_from_file;
+    bool
+        is_git; /* its file is a .gitignore; `pattern` is then that of struct git_rule */
     /* Probably not meant as a pattern, like a comment, so messages omit it. */
     bool is_incidental;
     /* The *head* of a pattern such as "/srv/www/?/x" or "./a/x" names a local folder: "/srv/www/". */
     size_t head_len; /* 0: the pattern has no head */
-    /* Without links or a trailing slash; NULL: no such folder. */
+    /* Without links or a trailing slash; NULL: no such folder. For a rule of Git, this is the folder to
+     * which Git itself would apply it. */
     char *real_head;
 
     /* The matches of the paths so far set these fields. */
@@ -37,7 +40,7 @@ struct exclude_rule {
     size_t local_prefix;
     char *missed; /* a full path that it matches without effect, or NULL */
     bool is_miss_specific; /* `missed` matters even if the rule is used */
-    bool is_miss_reported, are_parents_reported;
+    bool are_parents_reported;
 };
 
 /* The full paths of one top folder, which links can make differ. */
@@ -48,11 +51,12 @@ struct exclude_top {
 };
 
 /* Starts zeroed. The rules of --exclude come first, and any of them excludes. Among those of
- * --exclude-from, the first match decides. */
+ * --exclude-from, the first match decides; Git's rules are therefore stored in reverse order. */
 struct exclude_list {
     struct exclude_rule *rules;
     size_t len, cap;
     struct exclude_top top; /* of the latest path */
+    bool lacks_memory;      /* a miss could not be recorded */
 };
 
 struct exclude_path {
@@ -64,22 +68,20 @@ struct exclude_path {
     bool may_be_deleted; /* the receiver has found the path in its target */
 };
 
-/* Read both options, and warn about doubtful patterns. A file may be a pipe, so a command calls this
- * once. The caller always clears `l`.
- *   ERR_INVALID  a file is unreadable, or has an unsupported rule
+/* Read both options. A file may be a pipe, so a command calls this once. The caller always clears `l`.
+ *   ERR_INVALID  a file is unreadable, or a rule is unsupported
  *   ERR_NOMEM */
 ERR_RESULT enum err exclude_load(struct exclude_list *l, const struct opts *o,
                                  struct errmsg *em);
 
-/* Add one value of --exclude, before any file. `warning` is set if a line is an unsupported rule.
- * ERR_NOMEM */
+/* Add one value of --exclude, before any file. ERR_INVALID, ERR_NOMEM */
 ERR_RESULT enum err exclude_add_option(struct exclude_list *l,
-                                       const char *value,
-                                       struct errmsg *warning);
+                                       const char *value, struct errmsg *em);
 
-/* Add the content of one file of --exclude-from. ERR_INVALID, ERR_NOMEM */
-ERR_RESULT enum err exclude_add_file(struct exclude_list *l, struct slice text,
-                                     struct errmsg *em);
+/* Add `text`, the content of the file `path` of --exclude-from. It has Git's rules if the name ends in
+ * ".gitignore", and otherwise those of rsync. ERR_INVALID, ERR_NOMEM */
+ERR_RESULT enum err exclude_add_file(struct exclude_list *l, const char *path,
+                                     struct slice text, struct errmsg *em);
 void exclude_clear(struct exclude_list *l);
 
 /* Does the value begin or end with white space, or have a line break or a byte order mark? */
@@ -91,9 +93,11 @@ void exclude_note_received(struct exclude_list *l, struct slice path);
 /* The caller judges the folders above the path separately. */
 bool exclude_matches(struct exclude_list *l, const struct exclude_path *path);
 
-/* Warn, once for each rule, if the paths so far suggest that it does not do what its author means.
- * Call this before anything is sent or deleted. */
-void exclude_warn(struct exclude_list *l);
+/* Call this before anything is sent or deleted. It warns once of a rule that may match more than its
+ * author means.
+ *   ERR_INVALID  a rule seems to mean one of the paths so far, but does not apply to it
+ *   ERR_NOMEM */
+ERR_RESULT enum err exclude_check(struct exclude_list *l, struct errmsg *em);
 
 /* Does the local folder `top` in `parent` have a subfolder of its own name? `parent` may be empty. */
 bool exclude_has_namesake(struct slice parent, struct slice top);

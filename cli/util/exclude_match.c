@@ -8,7 +8,9 @@
  *
  * Lists for rsync rely on what a rule does not match, so the options differ in two more respects:
  * the meaning of `**` in matches_pattern(), and a top-level name in matches_inside().
- * tests/node/cli/exclude_rules.test.mjs names each difference. */
+ * tests/node/cli/exclude_rules.test.mjs names each difference.
+ *
+ * A rule of Git sees only the inner path. */
 #include "cli/util/exclude_match.h"
 
 #include <stdio.h>
@@ -80,6 +82,22 @@ static bool matches_inside(const struct exclude_rule *r,
     if (!r->is_from_file || !exclude_begins_with_top(pattern, top_of(p)))
         path = inner + 1;
     return matches_pattern(r, pattern, path, p->is_folder);
+}
+
+/* In rsync, two asterisks between slashes need a folder. Most other programs also match none there. */
+static bool matches_without_folder(const struct exclude_rule *r,
+                                   const struct exclude_path *p)
+{
+    struct exclude_rule lenient = *r;
+    const char *path = p->source + p->name_at;
+
+    if (!r->is_from_file || *inner_of(p) == '\0' ||
+        strstr(r->pattern, "/**") == NULL)
+        return false;
+    lenient.is_from_file = false;
+    if (!exclude_begins_with_top(r->pattern, top_of(p)))
+        path = inner_of(p) + 1;
+    return matches_pattern(&lenient, r->pattern, path, p->is_folder);
 }
 
 /* ---- after the literal path of the top folder ---- */
@@ -270,13 +288,15 @@ static void find_top_paths(struct exclude_top *top,
         add_top_path(top, real, "");
 }
 
-char *exclude_full_path(const struct exclude_path *p,
-                        const struct exclude_top *top)
+char *exclude_full_path(const struct exclude_path *p, struct exclude_top *top)
 {
     char *path;
 
-    return asprintf(&path, "%s%s", top->paths[0], inner_of(p)) >= 0 ? path
-                                                                    : NULL;
+    find_top_paths(top, p);
+    return asprintf(&path, "%s%s", top->len > 0 ? top->paths[0] : top->local,
+                    inner_of(p)) >= 0
+               ? path
+               : NULL;
 }
 
 /* ---- the full path ---- */
@@ -300,6 +320,15 @@ static bool matches_any_name(const struct full_path *f)
             *at = '\1';
     return wildcard_matches(f->pattern, path,
                             *f->pattern == '/' ? anchored : floating);
+}
+
+/* Would the pattern match every entry of the top folder? */
+static bool matches_all_entries(const struct full_path *f)
+{
+    char path[WILDCARD_PATH_MAX + 1];
+
+    snprintf(path, sizeof path, "%.*s/\1", (int)f->own_at, f->path);
+    return wildcard_matches(f->pattern, path, floating);
 }
 
 /* In rsync, "/data/a/x" names a path inside the top folder, also if that is below /data. */
@@ -329,6 +358,9 @@ static enum exclude_match judge_full_path(struct exclude_rule *r,
     /* The command names this folder on purpose, and a list often has such a name for subfolders. */
     if (is_top_folder)
         return is_absolute && !matches_any_name(f) ? MATCH_MISSED : MATCH_NONE;
+    /* A general rule for folders such as "tmp" does not mean a source that lies below one. */
+    if (*r->pattern != '/' && r->head_len == 0 && matches_all_entries(f))
+        return MATCH_NONE;
     if (matches_any_name(f))
         return MATCH_MISSED_BROADLY;
     mode.deep_from = f->top_end;
@@ -381,14 +413,71 @@ static enum exclude_match match_full_path(struct exclude_rule *r,
     return best;
 }
 
+/* ---- Git ---- */
+
+static bool matches_as_git(const char *pattern, const char *path)
+{
+    return *pattern == '/'
+               ? wildcard_matches(pattern + 1, path, anchored)
+               : wildcard_matches(pattern, path_last_part(path), anchored);
+}
+
+/* Git applies an anchored rule to the folder of its file, which may lie above the top folder. */
+static bool is_ignored_from_above(const struct exclude_rule *r,
+                                  const struct exclude_path *p,
+                                  struct exclude_top *top)
+{
+    size_t len = strlen(r->real_head);
+    char path[WILDCARD_PATH_MAX + 1];
+
+    find_top_paths(top, p);
+    for (size_t i = 0; i < top->len; i++) {
+        if (strncmp(top->paths[i], r->real_head, len) != 0 ||
+            top->paths[i][len] != '/')
+            continue;
+        snprintf(path, sizeof path, "%s%s", top->paths[i] + len + 1,
+                 inner_of(p));
+        if (matches_as_git(r->pattern, path))
+            return true;
+    }
+    return false;
+}
+
+static enum exclude_match match_git_rule(const struct exclude_rule *r,
+                                         const struct exclude_path *p,
+                                         struct exclude_top *top)
+{
+    const char *inner = inner_of(p);
+
+    /* The command names this folder on purpose. */
+    if (*inner == '\0' && p->is_folder)
+        return MATCH_NONE;
+    if (matches_as_git(r->pattern,
+                       *inner != '\0' ? inner + 1 : p->source + p->name_at))
+        return MATCH_DIRECT;
+    return top != NULL && r->real_head != NULL &&
+                   is_ignored_from_above(r, p, top)
+               ? MATCH_MISSED
+               : MATCH_NONE;
+}
+
+/* ---- any rule ---- */
+
 enum exclude_match exclude_match_rule(struct exclude_rule *r,
                                       const struct exclude_path *p,
                                       struct exclude_top *top)
 {
+    enum exclude_match m;
+
     if (r->needs_folder && !p->is_folder)
         return MATCH_NONE;
+    if (r->is_git)
+        return match_git_rule(r, p, top);
     if (matches_inside(r, p) || (!r->is_from_file && matches_as_typed(r, p)) ||
         matches_spelled(r, p))
         return MATCH_DIRECT;
-    return top != NULL ? match_full_path(r, p, top) : MATCH_NONE;
+    if (top == NULL)
+        return MATCH_NONE;
+    m = match_full_path(r, p, top);
+    return m < MATCH_MISSED && matches_without_folder(r, p) ? MATCH_MISSED : m;
 }

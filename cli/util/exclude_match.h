@@ -1,4 +1,4 @@
-/* The matcher of both --exclude and --exclude-from: how one rule relates to one path. Only
+/* The matcher of --exclude and of both kinds of list: how one rule relates to one path. Only
  * exclude.c uses it.
  *
  * Thread: main. */
@@ -8,7 +8,7 @@
 
 enum exclude_match {
     MATCH_NONE,
-    /* The rule matches the full path, but is not applied, because it probably has another meaning. */
+    /* The rule seems to mean the path, but is not applied, because it can have another meaning. */
     MATCH_MISSED_BROADLY, /* it matches only by `**` above the source, or would match any name */
     MATCH_MISSED,
     /* The rule is applied. */
@@ -23,8 +23,7 @@ enum exclude_match exclude_match_rule(struct exclude_rule *r,
                                       struct exclude_top *top);
 
 /* The full path that a rule has just missed. The caller frees it. NULL without memory. */
-char *exclude_full_path(const struct exclude_path *p,
-                        const struct exclude_top *top);
+char *exclude_full_path(const struct exclude_path *p, struct exclude_top *top);
 
 /* Does the pattern begin with the name of the top folder, with or without a slash before it? */
 bool exclude_begins_with_top(const char *pattern, struct slice top);

@@ -7,12 +7,15 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "cli/util/cli.h"
 #include "cli/util/exclude.h"
+#include "cli/util/exclude_git.h"
 #include "cli/util/opts.h"
 #include "cli/util/wildcard.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define GIT_NAME ".gitignore"
 #define FILE_MAX_BYTES (16 << 20)
 
 static bool starts_with(const char *text, const char *prefix)
@@ -48,27 +51,34 @@ static void clear_rule(struct exclude_rule *r)
     free(r->missed);
 }
 
+/* Takes ownership of the strings of `rule`, which are NULL if memory was lacking. */
+static enum err append_rule(struct exclude_list *l, struct exclude_rule *rule)
+{
+    assert(rule->is_from_file || l->len == 0 ||
+           !l->rules[l->len - 1].is_from_file);
+    if (rule->text == NULL || rule->pattern == NULL ||
+        ARRAY_GROW(l->rules, l->len, l->cap) != ERR_OK) {
+        clear_rule(rule);
+        return ERR_NOMEM;
+    }
+    l->rules[l->len++] = *rule;
+    return ERR_OK;
+}
+
 /* `rule` has the flags. */
 static enum err add_rule(struct exclude_list *l, const char *text,
                          struct exclude_rule rule)
 {
     size_t len = strlen(text);
 
-    assert(rule.is_from_file || l->len == 0 ||
-           !l->rules[l->len - 1].is_from_file);
     while (len > 1 && text[len - 1] == '/')
         len--;
     rule.needs_folder = text[len] != '\0';
     rule.text = strdup(text);
     rule.pattern = strndup(text, len);
-    if (rule.text == NULL || rule.pattern == NULL ||
-        ARRAY_GROW(l->rules, l->len, l->cap) != ERR_OK) {
-        clear_rule(&rule);
-        return ERR_NOMEM;
-    }
-    find_head(&rule);
-    l->rules[l->len++] = rule;
-    return ERR_OK;
+    if (rule.pattern != NULL)
+        find_head(&rule);
+    return append_rule(l, &rule);
 }
 
 void exclude_clear(struct exclude_list *l)
@@ -125,44 +135,55 @@ bool exclude_has_stray_space(const char *value)
             strchr(value, '\n') != NULL || starts_with(value, BYTE_ORDER_MARK));
 }
 
-/* ---- --exclude ---- */
-
-static char *trim_line(char *line)
+static char *skip_mark(char *line)
 {
-    if (starts_with(line, BYTE_ORDER_MARK))
-        line += strlen(BYTE_ORDER_MARK);
-    line += strspn(line, " \t");
+    return line +
+           (starts_with(line, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0);
+}
+
+static char *trim_end(char *line)
+{
     for (size_t len = strlen(line);
          len > 0 && isspace((unsigned char)line[len - 1]); len--)
         line[len - 1] = '\0';
     return line;
 }
 
+/* ---- --exclude ---- */
+
+static char *trim_line(char *line)
+{
+    line = skip_mark(line);
+    return trim_end(line + strspn(line, " \t"));
+}
+
 /* A file may have any name, so each line also counts as a pattern as it is. */
 static enum err add_option_line(struct exclude_list *l, char *line,
-                                struct errmsg *warning)
+                                struct errmsg *em)
 {
     enum rule_kind kind = classify_line(line);
     bool is_incidental = kind == LINE_EXCLUDE || starts_with(line, "# ");
-    enum err e =
-        *line == '\0'
-            ? ERR_OK
-            : add_rule(l, line,
-                       (struct exclude_rule){.is_incidental = is_incidental});
+    enum err e;
 
+    if (*line == '\0')
+        return ERR_OK;
+    if (kind == LINE_INCLUDE || kind == LINE_RESET || kind == LINE_FOREIGN) {
+        err_set(em,
+                "--exclude cannot apply the rule \"%.100s\"\n"
+                "For the rules of rsync or Git, use --exclude-from FILE. If "
+                "this is a file name, put a backslash before it.",
+                line);
+        return ERR_INVALID;
+    }
+    e = add_rule(l, line,
+                 (struct exclude_rule){.is_incidental = is_incidental});
     if (e == ERR_OK && kind == LINE_EXCLUDE)
         e = add_rule(l, trim_line(line + 2), (struct exclude_rule){0});
-    if ((kind == LINE_INCLUDE || kind == LINE_RESET || kind == LINE_FOREIGN) &&
-        *warning->text == '\0')
-        err_set(warning,
-                "--exclude treats \"%.100s\" and similar lines as file names, "
-                "not as rules. For rsync's rules, use --exclude-from FILE.",
-                line);
     return e;
 }
 
 enum err exclude_add_option(struct exclude_list *l, const char *value,
-                            struct errmsg *warning)
+                            struct errmsg *em)
 {
     char *copy = strdup(value), *rest = copy;
     enum err e = copy != NULL ? ERR_OK : ERR_NOMEM;
@@ -171,12 +192,12 @@ enum err exclude_add_option(struct exclude_list *l, const char *value,
         (exclude_has_stray_space(value) || strchr(value, '\r') != NULL))
         e = add_rule(l, value, (struct exclude_rule){.is_incidental = true});
     while (e == ERR_OK && rest != NULL)
-        e = add_option_line(l, trim_line(strsep(&rest, "\r\n")), warning);
+        e = add_option_line(l, trim_line(strsep(&rest, "\r\n")), em);
     free(copy);
     return e;
 }
 
-/* ---- --exclude-from ---- */
+/* ---- a list of rsync ---- */
 
 /* rsync accepts most of these patterns, but they do not match what their author expects. */
 static const char *find_pattern_fault(const char *pattern)
@@ -184,8 +205,8 @@ static const char *find_pattern_fault(const char *pattern)
     if (*pattern == '\0' || strcmp(pattern, "/") == 0)
         return "has no pattern";
     if (exclude_has_stray_space(pattern))
-        return "has stray white space or a byte order mark; remove it, or "
-               "write a space as \"[ ]\"";
+        return "begins with white space; remove it, or write a space as \"[ "
+               "]\"";
     if (starts_with(pattern, "./") || strstr(pattern, "//") != NULL)
         return "matches nothing; replace \"./\" or \"//\" with \"/\"";
     if (strchr(pattern, '\\') != NULL)
@@ -203,56 +224,155 @@ static const char *find_pattern_fault(const char *pattern)
     return NULL;
 }
 
-static enum err add_file_line(struct exclude_list *l, const char *line,
-                              struct errmsg *em)
+/* An editor does not show trailing white space, but rsync takes it for a part of the name. Such a line
+ * therefore has both meanings. */
+static enum err add_rsync_line(struct exclude_list *l, const char *line,
+                               struct errmsg *em)
 {
     enum rule_kind kind = classify_line(line);
-    const char *pattern =
+    const struct exclude_rule flags = {.is_include = kind == LINE_INCLUDE,
+                                       .is_from_file = true};
+    const char *given =
         kind == LINE_EXCLUDE || kind == LINE_INCLUDE ? line + 2 : line;
+    char pattern[WILDCARD_PATTERN_MAX + 1];
     const char *fault;
+    enum err e;
 
+    snprintf(pattern, sizeof pattern, "%s", given);
+    trim_end(pattern);
     while (kind == LINE_RESET && l->len > 0 &&
-           l->rules[l->len - 1].is_from_file)
+           l->rules[l->len - 1].is_from_file && !l->rules[l->len - 1].is_git)
         clear_rule(&l->rules[--l->len]);
-    if (kind == LINE_RESET || kind == LINE_COMMENT)
+    if (kind == LINE_RESET || kind == LINE_COMMENT ||
+        (kind == LINE_PATTERN && *pattern == '\0'))
         return ERR_OK;
     fault =
         kind == LINE_FOREIGN
             ? "is not a supported rule; write \"- PATTERN\" or \"+ PATTERN\""
             : find_pattern_fault(pattern);
-    if (fault == NULL)
-        return add_rule(
-            l, pattern,
-            (struct exclude_rule){.is_include = kind == LINE_INCLUDE,
-                                  .is_from_file = true});
-    err_set(em, "\"%.100s\" %s", line, fault);
-    return ERR_INVALID;
+    if (fault != NULL) {
+        err_set(em, "\"%.100s\" %s", line, fault);
+        if (*line == '!' || strchr(line, '\\') != NULL)
+            err_append(
+                em,
+                "\nFor Git's rules, give the file a name that ends in " GIT_NAME
+                ".");
+        return ERR_INVALID;
+    }
+    e = add_rule(l, pattern, flags);
+    return e == ERR_OK && strcmp(pattern, given) != 0
+               ? add_rule(l, given, flags)
+               : e;
 }
 
-enum err exclude_add_file(struct exclude_list *l, struct slice text,
+/* ---- a list of Git ---- */
+
+/* Git reads a file with exactly this name by itself. Returns its real folder, which the caller frees,
+ * or NULL. */
+static char *find_git_folder(const char *path)
+{
+    const char *name = path_last_part(path);
+    char folder[PATH_MAX];
+
+    snprintf(folder, sizeof folder, "%.*s.", (int)(name - path), path);
+    return strcmp(name, GIT_NAME) == 0 ? realpath(folder, NULL) : NULL;
+}
+
+/* `folder` is that of find_git_folder(). */
+static enum err add_git_line(struct exclude_list *l, const char *line,
+                             const char *folder)
+{
+    struct exclude_rule rule = {.is_from_file = true, .is_git = true};
+    struct git_rule parsed;
+
+    if (!git_rule_parse(line, &parsed))
+        return ERR_OK;
+    if (folder != NULL && *parsed.pattern == '/' &&
+        (rule.real_head = strdup(folder)) == NULL)
+        return ERR_NOMEM;
+    rule.text = strdup(line);
+    rule.pattern = strdup(parsed.pattern);
+    rule.is_include = parsed.is_negated;
+    rule.needs_folder = parsed.needs_folder;
+    return append_rule(l, &rule);
+}
+
+/* Reverse the rules of Git at the end of the list. */
+static void reverse_git_rules(struct exclude_list *l)
+{
+    size_t first = l->len;
+
+    while (first > 0 && l->rules[first - 1].is_git)
+        first--;
+    for (size_t end = l->len; first + 1 < end; first++, end--) {
+        struct exclude_rule rule = l->rules[first];
+
+        l->rules[first] = l->rules[end - 1];
+        l->rules[end - 1] = rule;
+    }
+}
+
+/* ---- any list ---- */
+
+static bool is_git_list(const char *path)
+{
+    size_t len = strlen(path), end = strlen(GIT_NAME);
+
+    return len >= end && strcmp(path + len - end, GIT_NAME) == 0;
+}
+
+/* Move the next line from `text` to `line`. For Git, a carriage return ends a line only before a line
+ * feed, because macOS has files named "Icon\r". */
+static enum err take_line(struct slice *text, bool ends_at_return,
+                          char line[static WILDCARD_PATTERN_MAX + 1],
                           struct errmsg *em)
 {
-    char line[WILDCARD_PATTERN_MAX + 1];
-    size_t len = 0, number = 1;
-    enum err e = ERR_OK;
+    size_t len = 0;
 
-    for (size_t i = 0; e == ERR_OK && i <= text.len; i++) {
-        int byte = i < text.len ? text.ptr[i] : '\n';
+    while (text->len > 0) {
+        char byte = (char)*text->ptr++;
 
-        if (byte == '\n' || byte == '\r') {
-            line[len] = '\0';
-            len = 0;
-            e = add_file_line(l, line, em);
-            number += e == ERR_OK && byte == '\n';
-        } else if (byte == '\0' || len == WILDCARD_PATTERN_MAX) {
+        text->len--;
+        if (byte == '\r' && text->len > 0 && *text->ptr == '\n')
+            continue;
+        if (byte == '\n' ||
+            (byte == '\r' && (ends_at_return || text->len == 0)))
+            break;
+        if (byte == '\0' || len == WILDCARD_PATTERN_MAX) {
             err_set(em, "the line %s",
                     byte == '\0' ? "has a NUL byte; save the file as UTF-8"
                                  : "is too long");
-            e = ERR_INVALID;
-        } else {
-            line[len++] = (char)byte;
+            return ERR_INVALID;
         }
+        line[len++] = byte;
     }
+    line[len] = '\0';
+    return ERR_OK;
+}
+
+enum err exclude_add_file(struct exclude_list *l, const char *path,
+                          struct slice text, struct errmsg *em)
+{
+    bool is_git = is_git_list(path);
+    bool ends_at_return =
+        !is_git || text.len == 0 || memchr(text.ptr, '\n', text.len) == NULL;
+    char line[WILDCARD_PATTERN_MAX + 1], *folder = find_git_folder(path);
+    size_t number = 0;
+    enum err e = ERR_OK;
+
+    /* As in Git, a list overrides the one before it. */
+    if (is_git)
+        reverse_git_rules(l);
+    while (e == ERR_OK && text.len > 0) {
+        number++;
+        e = take_line(&text, ends_at_return, line, em);
+        if (e == ERR_OK)
+            e = is_git ? add_git_line(l, skip_mark(line), folder)
+                       : add_rsync_line(l, skip_mark(line), em);
+    }
+    if (is_git)
+        reverse_git_rules(l);
+    free(folder);
     return cli_result(e, em, "line %zu", number);
 }
 
@@ -274,7 +394,7 @@ static enum err load_file(struct exclude_list *l, const char *path,
     else if (len > FILE_MAX_BYTES)
         err_set(em, "the file is larger than %d MiB", FILE_MAX_BYTES >> 20);
     else
-        e = exclude_add_file(l, (struct slice){text, len}, em);
+        e = exclude_add_file(l, path, (struct slice){text, len}, em);
     if (f != NULL && !is_stdin)
         fclose(f);
     free(text);
@@ -300,13 +420,8 @@ enum err exclude_load(struct exclude_list *l, const struct opts *o,
     const char *value;
 
     for (size_t i = 0;
-         e == ERR_OK && (value = opts_nth(o, "exclude", i)) != NULL; i++) {
-        struct errmsg warning = {0};
-
-        e = exclude_add_option(l, value, &warning);
-        if (*warning.text != '\0')
-            cli_warn("%s", warning.text);
-    }
+         e == ERR_OK && (value = opts_nth(o, "exclude", i)) != NULL; i++)
+        e = exclude_add_option(l, value, em);
     for (size_t i = 0;
          e == ERR_OK && (value = opts_nth(o, "exclude-from", i)) != NULL; i++) {
         if (strcmp(value, "-") == 0)

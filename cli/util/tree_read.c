@@ -114,7 +114,6 @@ static void note_unused_patterns(const struct tree_scan *w)
                 "inside a folder that the command names.",
                 given);
     }
-    exclude_warn(w->config->excludes);
 }
 
 /* ---- one file, folder or link ---- */
@@ -445,6 +444,8 @@ enum err tree_read(const char *const *paths, size_t len,
         else if (w.items[i].entry.kind == MANIFEST_FOLDER)
             e = read_folder(&w, i);
     }
+    if (e == ERR_OK && config->cli != NULL && config->excludes != NULL)
+        e = exclude_check(config->excludes, em);
     if (e == ERR_OK && config->cli != NULL && config->excludes != NULL)
         note_unused_patterns(&w);
     drop_unreadable(&w);

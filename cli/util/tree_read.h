@@ -38,7 +38,7 @@ struct tree_read_config {
     const struct opts *opts; /* --exclude, --skip-unreadable and --times */
     /* Excludes folders below `paths` by their own name. May be NULL. */
     bool (*skips_folder)(const char *name);
-    const struct cli *cli; /* for a warning about --exclude; may be NULL */
+    const struct cli *cli; /* NULL: the caller runs exclude_check() itself */
     struct exclude_list *excludes; /* may be NULL */
     struct uncarried *uncarried;   /* gets each entry; may be NULL */
     tree_note_fn *note;
@@ -53,7 +53,7 @@ struct tree_read_config {
  * These are skipped with a note: sockets, pipes, devices, names with control
  * characters, partial files of a tree_writer and, with --skip-unreadable,
  * unreadable paths. Excluded paths are neither opened nor reported.
- *   ERR_INVALID   two paths have the same name, one has none ("/"), or a rule is ambiguous
+ *   ERR_INVALID   two paths have the same name, one has none ("/"), or a rule is ambiguous or not applied
  *   ERR_NOT_FOUND a path does not exist, or nothing is left to send
  *   ERR_ACCESS    files cannot be read; a note names each
  *   ERR_CANCELLED interrupt_seen()

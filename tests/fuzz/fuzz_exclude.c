@@ -1,6 +1,6 @@
 /* links: firn_cli */
-/* The first line is a path, and the rest is a list for --exclude and --exclude-from. A refusal has a
- * message, a receiver protects what a sender skips, and simple patterns match as in fnmatch(). */
+/* The first line is a path, and the rest is a list for --exclude, of rsync and of Git. A refusal
+ * has a message, a receiver protects what a sender skips, and simple patterns match as in fnmatch(). */
 #include <fnmatch.h>
 
 #include "cli/util/exclude.h"
@@ -21,6 +21,18 @@ static void check_path(struct exclude_list *l, const char *source,
     (void)exclude_matches(l, &path);
 }
 
+static void check_file(const char *name, struct slice text, const char *path)
+{
+    struct exclude_list l = {0};
+    struct errmsg em = {0};
+
+    if (exclude_add_file(&l, name, text, &em) != ERR_OK)
+        REQUIRE(*em.text != '\0');
+    check_path(&l, path, true);
+    check_path(&l, path, false);
+    exclude_clear(&l);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct slice input = {data, len};
@@ -30,12 +42,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     struct errmsg em = {0};
 
     if (list != NULL && strlen(path) <= WILDCARD_PATH_MAX) {
-        if (exclude_add_file(&l, fuzz_after(input, strlen(path) + 1), &em) !=
-            ERR_OK)
+        check_file("list", fuzz_after(input, strlen(path) + 1), path);
+        check_file(".gitignore", fuzz_after(input, strlen(path) + 1), path);
+        if (exclude_add_option(&l, list, &em) != ERR_OK)
             REQUIRE(*em.text != '\0');
-        check_path(&l, path, true);
-        exclude_clear(&l);
-        REQUIRE_OK(exclude_add_option(&l, list, &em));
         check_path(&l, path, false);
     }
     for (size_t i = 0; i < l.len; i++) {

@@ -362,7 +362,7 @@ static const struct opt publish_options[] = {
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
     {"exclude-from", 0, "FILE", OPT_FILES,
-     "read exclude rules in the format of rsync"},
+     "read a list of rsync, or a .gitignore file"},
     {"links", 0, NULL, OPT_NOTHING,
      "allow symbolic links that leave the folder"},
     {"checksum", 0, NULL, OPT_NOTHING, "also read files that seem unchanged"},

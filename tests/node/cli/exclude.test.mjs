@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
@@ -82,19 +82,47 @@ test('a wildcard in a full path stands for the folder, also through a link', asy
   assert.deepEqual(names(join(root, 'data')), ['.env', 'index', 'public.key', 'up', 'up/photo']);
 });
 
-test('a rule that matches a full path without effect causes one warning', async (t) => {
-  const cwd = writeFiles(tempDir(t), SITE);
+test('a rule that seems to mean a path, but does not apply to it, stops the command', async (t) => {
+  const cwd = writeFiles(tempDir(t), { ...SITE, 'first/unsent': '' });
+  const before = names(cwd);
   const ticket = await a.output(['send', '-q', 'site'], { cwd: writeFiles(tempDir(t), { 'site/index': '' }) });
-  const warned = async (args, input) => [...(await a.succeed([...args, '-q', '--exclude-from', '-'], { cwd, input, env: { HOME: cwd } }))
-    .err.matchAll(/the rule "(.*)" of \S+ is not applied to (\S+),/g)].map(([, rule, path]) => [rule, path.slice(path.indexOf('/site'))]);
-  const commands = [['send', 'site'], ['add', 'site'], ['publish', 'warned', 'site'], ['get', '--delete', '--dry-run', ticket]];
-  for (const command of commands) {
-    assert.deepEqual(await warned(command, '/**/site/.env\n~/site/a.key\n/srv/*/.env\nsite\n'),
-      [['/**/site/.env', '/site/.env'], ['~/site/a.key', '/site/a.key']], command[0]);
+  const refused = async (args, input) => {
+    const { out, err } = await a.fails([...args, '--exclude-from', '-'], code.usage, /does not apply to/, { cwd, input, env: { HOME: cwd } });
+    assert.equal(out, '');
+    return /does not apply to \S+\/(site\S*),/.exec(err)[1];
+  };
+  for (const command of [['send', 'site'], ['add', 'first', 'site'], ['publish', 'refused', 'site'], ['get', '--delete', ticket]]) {
+    assert.equal(await refused(command, '/srv/*/.env\nsite\n/**/site/.env\n'), 'site/.env');
+    assert.equal(await refused(command, '/up/**/photo\n'), 'site/up/photo');
   }
-  assert.deepEqual(await warned(['add', 'site/index', 'site/.env', 'site/a.key'], '*/.env\n'), [['*/.env', '/site/.env']]);
-  assert.deepEqual(await warned(['send', 'site'], `${cwd}/site\n`), [[`${cwd}/site`, '/site']]);
-  assert.deepEqual(await warned(['send', 'site'], '+ /.env\n*/.env\n'), []);
+  assert.equal(await refused(['send', 'site'], '~/site/a.key\n'), 'site/a.key');
+  assert.equal(await refused(['send', 'site', '--exclude=~/site/a.key'], ''), 'site/a.key');
+  assert.equal(await refused(['add', 'site/index', 'site/.env', 'site/a.key'], '*/.env\n'), 'site/.env');
+  assert.equal(await refused(['send', 'site'], `${cwd}/site\n`), 'site');
+  assert.deepEqual(names(cwd), before);
+  assert.equal((await a.call('GET', '/api/v1/configs/refused')).status, 404);
+
+  // The last list is general, and the folder only happens to lie below a folder that it names.
+  for (const input of ['+ /.env\n*/.env\n', '/up/**/photo\n/up/photo\n', `**/${basename(cwd)}/**\n`]) {
+    assert.equal((await a.succeed(['send', '-q', 'site', '--exclude-from', '-'], { cwd, input })).err, '');
+  }
+});
+
+test('lists work as editors save them', async (t) => {
+  const lists = { rules: '\ufeff.env \r\n  \r\n+ public.key\t\r\n- *.key  ', 'x.gitignore': '\ufeff.env \r\n  \r\n*.key\r\n!public.key  ',
+    'mac.gitignore': '.env\r*.key\r!public.key\r' };
+  const cwd = writeFiles(tempDir(t), { ...SITE, ...lists });
+  for (const list of Object.keys(lists)) {
+    assert.deepEqual(await received(t, await a.output(['send', '-q', 'site', '--exclude-from', list], { cwd })), ['index', 'public.key', 'up', 'up/photo']);
+  }
+});
+
+test('a .gitignore file above the folder cannot lose a rule that Git applies inside it', async (t) => {
+  const cwd = writeFiles(tempDir(t), { ...SITE, '.gitignore': '/site/\n/site/.env\n*.key\n!public.key\n', reset: '!\n' });
+  const options = ['-q', '--exclude-from', '.gitignore'];
+  for (const source of ['site', 'site/.env']) await a.fails(['add', source, ...options], code.usage, /does not apply to \S+\/site\/\.env/, { cwd });
+  const ticket = await a.output(['send', 'site', ...options, '--exclude-from', 'reset', '--exclude=.env', '--exclude=public.key'], { cwd });
+  assert.deepEqual(await received(t, ticket), ['index', 'up', 'up/photo']);
 });
 
 test('a rule of rsync keeps its meaning below a folder of the same name', async (t) => {
@@ -102,8 +130,8 @@ test('a rule of rsync keeps its meaning below a folder of the same name', async 
   const inner = `site${root}/sub`;
   const cwd = writeFiles(join(root, 'ci'), { 'site/a.json': '', [`${inner}/b.json`]: '' });
   const input = `${root}/**/*.json\n`;
-  const sent = await a.succeed(['send', '-q', 'site', '--exclude-from', '-'], { cwd, input });
-  assert.match(sent.err, /is not applied to \S+\/site\/a\.json/);
+  await a.fails(['send', 'site', '--exclude-from', '-'], code.usage, /does not apply to \S+\/site\/a\.json/, { cwd, input });
+  const sent = await a.succeed(['send', '-q', 'site', '--exclude-from', '-'], { cwd, input: `+ /a.json\n${input}` });
   assert.deepEqual((await received(t, sent.out)).filter((name) => name.endsWith('.json')), ['a.json']);
 
   // A receiver writes such a file, but never deletes one.
@@ -122,12 +150,12 @@ test('the command that send prints keeps the files that full paths exclude, in a
   assert.deepEqual(names(cwd), ['.env', 'index', 'own.key', 'sub', 'sub/.env', 'sub/own.pem', 'up', 'up/own']);
 });
 
-test('a rule in --exclude works or warns, also with -q', async (t) => {
-  const cwd = writeFiles(tempDir(t), SITE);
-  const { out, err } = await a.succeed(['send', '-q', 'site', '--exclude=- .env', '--exclude=/site/up', '--exclude=H *.key'], { cwd });
-  assert.match(err, /warning: --exclude treats "H \*\.key"/);
-  assert.deepEqual(await received(t, out), ['a.key', 'index', 'public.key']);
-  assert.match((await a.succeed(['get', '-q', out.trim(), '--exclude=+ up'], { cwd })).err, /treats "\+ up"/);
+test('a rule in --exclude works or is refused', async (t) => {
+  const cwd = writeFiles(tempDir(t), { ...SITE, 'site/H x': '' });
+  const ticket = await a.output(['send', '-q', 'site', '--exclude=- .env', '--exclude=/site/up', '--exclude=\\H x'], { cwd });
+  assert.deepEqual(await received(t, ticket), ['a.key', 'index', 'public.key']);
+  await a.fails(['send', 'site', '--exclude=H *.key'], code.usage, /cannot apply the rule "H \*\.key"/, { cwd });
+  await a.fails(['get', ticket, '--exclude=+ up'], code.usage, /cannot apply the rule "\+ up"/, { cwd });
 });
 
 test('an unusable file of rules stops the command', async (t) => {

@@ -1,5 +1,6 @@
 // Gives generated rules to --exclude and --exclude-from, on a sender and on a receiver. Each path that rsync
-// treats differently must belong to a named class. LISTS and SEED select other rules.
+// treats differently must belong to a named class. A .gitignore file must select exactly the files that Git does.
+// LISTS and SEED select other rules.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -11,10 +12,11 @@ import { code } from '../lib/cli.mjs';
 import { random, writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 
 const [SEED, LISTS] = [Number(process.env.SEED ?? 1), Number(process.env.LISTS ?? 25)];
 const OPTIONS = ['--exclude', '--exclude-from'];
+const node = await Firnd.start(fileScope());
 
 // ---- folders and rules --------------------------------------------------------
 
@@ -81,9 +83,10 @@ function matches(pattern, path, { floats = !pattern.startsWith('/'), skips = tru
 }
 
 /** The lines as rsync reads them. `pattern` lacks stray white space, the sign and trailing slashes. */
-const rulesOf = (text) => text.split(/[\r\n]/).filter(Boolean).map((line) => {
+const rulesOf = (text) => text.split(/[\r\n]/).filter(Boolean).map((marked) => {
+  const line = marked.replace(/^\ufeff/, '');
   const bare = line.trim().replace(/^[-+] /, '').trim();
-  return { line, isInclude: line.startsWith('+ '), needsFolder: bare.endsWith('/'), pattern: bare.replace(/(?<=.)\/+$/, '') };
+  return { line, hasMark: line !== marked, isInclude: line.startsWith('+ '), needsFolder: bare.endsWith('/'), pattern: bare.replace(/(?<=.)\/+$/, '') };
 });
 
 /** A leaf, and the folders above it up to `site`. */
@@ -101,7 +104,7 @@ const matchesInside = (pattern, e, mode) => e.inner !== '' && matches(pattern, p
 const matchesFull = ({ pattern }, e) => e.fulls.some((full) => matches(pattern, full) || (e.isFolder && matches(pattern, `${full}/`) && pattern.endsWith('***')));
 const isAbsolute = ({ pattern }) => /^\/[^*?[\\/]+\//.test(pattern);
 const isLiteralUpToSite = ({ pattern }) => /^\/[^*?[\\]*\/site\//.test(pattern);
-const isStray = ({ line }) => /^\s|\s$|^[-+] \s/.test(line);
+const isStray = ({ line, hasMark }) => hasMark || /^\s|\s$|^[-+] \s/.test(line);
 
 // ---- the classes of difference ------------------------------------------------
 //
@@ -126,20 +129,18 @@ const FROM_RSYNC = [
     matchesInside(pattern, e) && !matchesInside(pattern, e, { skips: false }) },
   { only: '--exclude', name: '"/***" does not match the folder itself', less: true, when: ({ pattern }, e) =>
     e.isFolder && pattern.endsWith('***') && matchesInside(pattern, { inner: `${e.inner}/` }) },
-  { only: '--exclude', name: 'white space and a byte order mark are removed', when: (r, e) => isStray(r) && matchesInside(r.pattern, e) },
+  { name: 'white space and a byte order mark are removed', when: (r, e) => isStray(r) && matchesInside(r.pattern, e) },
   { only: '--exclude', name: 'a backslash always escapes', when: ({ pattern }, e) => pattern.includes('\\') && matchesInside(pattern, e) },
   { only: '--exclude', name: 'a backslash always escapes', less: true, when: ({ pattern }, e) =>
     pattern.includes('\\') && matchesInside(pattern.replaceAll('\\', '\\\\'), e) },
   { only: '--exclude', name: 'brackets follow fnmatch()', when: ({ pattern }, e) => /\[a($|\/)|\[\[\./.test(pattern) && matchesInside(pattern, e) },
   { only: '--exclude', name: 'repeated trailing slashes count as one', when: (r, e) => r.line.endsWith('//') && matchesInside(r.pattern, e) },
   { only: '--exclude', name: 'a comment is a name', when: ({ line, pattern }, e) => line.startsWith('#') && matchesInside(pattern, e) },
-  { only: '--exclude', name: '"+ " and "!" do not override', when: (r, e, rules) => matchesInside(r.pattern, e) &&
-    rules.some((other, i) => i < rules.indexOf(r) ? other.isInclude && matchesInside(other.pattern, e) : other.line === '!') },
 ];
 
 /** Why --exclude-from may refuse a list. */
 const REFUSALS = {
-  'stray white space or a byte order mark': isStray,
+  'leading white space': ({ line }) => /^([-+] )?[ \t]/.test(line),
   'a rule of --filter, or a negation': ({ line }) => /^(!.|P |-! |-_|exclude )/.test(line),
   'no pattern': ({ pattern }) => pattern === '/' || pattern === '',
   '"./" or "//"': ({ line, pattern }) => pattern.startsWith('./') || line.includes('//'),
@@ -147,6 +148,8 @@ const REFUSALS = {
   'an invalid bracket expression': ({ pattern }) => /\[(!\])?[^\]]*(\/|$)|\[\[\./.test(pattern),
   'the name of the folder and of its subfolder': ({ pattern }, c) => /^\/?site\//.test(pattern) && c.leaves.includes('site/.env'),
 };
+
+const OPTION_REFUSALS = { 'a rule that is no exclusion': ({ line }) => /^(!|\+ |P |-! |-_|exclude )/.test(line.trim()) };
 
 function explain(classes, c, option, leaf, isLeftOut) {
   const rules = rulesOf(c.text);
@@ -165,7 +168,7 @@ async function runRsync(c, list, empty) {
 }
 
 /** { affected: the leaves that the client sends or deletes, or undefined if it refuses the list; err } */
-async function runFirn(node, c, option, list, ticket) {
+async function runFirn(c, option, list, ticket) {
   const rules = `${option}=${option === '--exclude' ? c.text : list}`;
   const args = c.isReceiver ? ['get', '-q', '--delete', '--dry-run', ticket, '-o', c.target, rules] : ['send', '--json', c.source, rules];
   const { code: exit, out, err } = await node.cli(args, { cwd: c.cwd, env: { PWD: c.cwd } });
@@ -179,7 +182,6 @@ async function runFirn(node, c, option, list, ticket) {
 
 test(`each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
   { skip: lacking('rsync') }, async (t) => {
-    const node = await Firnd.start(t);
     const [folders, empty, work] = [makeFolders(t), tempDir(t), writeFiles(tempDir(t), { 'site/new': '' })];
     const ticket = await node.output(['send', '-q', 'site'], { cwd: work });
     const [next, list] = [random(SEED), join(work, 'rules')];
@@ -192,8 +194,17 @@ test(`each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
       const account = (from, name, what) => name ? found.add(`${from}, ${option}: ${name}`) : fault(`${what}, unlike ${from}`);
       const rules = rulesOf(c.text);
 
+      const names = (r, leaf) => entriesOf(c, leaf).some((e) => (e.isFolder || !r.needsFolder) && (matchesFull(r, e) ||
+        (r.pattern.includes('/**') && (matchesInside(r.pattern, e) || matches(r.pattern, `/site${e.inner}`)))));
+
+      if (/does not apply to/.test(now.err)) {
+        const isMeant = rules.some((r) => r.pattern.startsWith('.') || c.leaves.some((leaf) => names(r, leaf)));
+        account('rsync', isMeant && !now.affected && 'refuses a rule that is not applied', 'refused a harmless rule');
+        return found;
+      }
       if (!now.affected) {
-        const [reason] = Object.entries(REFUSALS).find(([, when]) => option === '--exclude-from' && rules.some((r) => when(r, c))) ?? [];
+        const refusals = option === '--exclude' ? OPTION_REFUSALS : REFUSALS;
+        const [reason] = Object.entries(refusals).find(([, when]) => rules.some((r) => when(r, c))) ?? [];
         account('rsync', reason && `refuses ${reason}`, 'refused');
         return found;
       }
@@ -204,14 +215,11 @@ test(`each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
         if (theirs?.has(leaf) === isLeftOut) account('rsync', explain(FROM_RSYNC, c, option, leaf, isLeftOut), what);
       }
 
-      const isWarned = /is not applied to/.test(now.err);
-      const names = (r, leaf) => entriesOf(c, leaf).some((e) => (e.isFolder || !r.needsFolder) && matchesFull(r, e));
-      if (isWarned) found.add(`rsync, ${option}: warns of a rule that is not applied`);
-      if (isWarned && !rules.some((r) => r.pattern.startsWith('.') || c.leaves.some((leaf) => names(r, leaf)))) fault('a needless warning');
-      // A lone rule that matches the real path of a file excludes something, or is reported.
-      if (!isWarned && rules.length === 1 && /^(- )?[^-+#;!\s]/.test(rules[0].line) && !rules[0].needsFolder &&
+      // A lone rule that matches the real path of a file excludes something, unless it is general and would exclude all.
+      const isGeneral = ({ pattern }) => !pattern.startsWith('/') && matches(pattern, `${c.parent}/site/\x01`);
+      if (rules.length === 1 && /^(- )?[^-+#;!\s]/.test(rules[0].line) && !rules[0].needsFolder && !isGeneral(rules[0]) &&
           c.leaves.every((leaf) => now.affected.has(leaf)) && FILES.some((file) => matches(rules[0].pattern, `${c.parent}/site/${file}`))) {
-        fault('ignored without a warning');
+        fault('ignored without an error');
       }
       return found;
     }
@@ -223,7 +231,7 @@ test(`each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
         const c = { ...generated, isReceiver };
         const theirs = runRsync(c, list, empty);
         return Promise.all(OPTIONS.map(async (option) =>
-          [...judge(c, option, await runFirn(node, c, option, list, ticket), await theirs)]));
+          [...judge(c, option, await runFirn(c, option, list, ticket), await theirs)]));
       }));
       for (const name of new Set(results.flat(2))) counts[name] = (counts[name] ?? 0) + 1;
     }
@@ -231,3 +239,60 @@ test(`each difference from rsync has a class (SEED=${SEED}, LISTS=${LISTS})`,
     assert.equal(faults.slice(0, 40).join('\n'), '');
     for (const option of OPTIONS) assert.ok(counts[`rsync, ${option}: ${FROM_RSYNC[0].name}`] > 0, `${option} applies no such full path`);
   });
+
+// ---- Git ----------------------------------------------------------------------
+
+const GIT_NAMES = ['a', 'a', 'b', 'b', 'ab', 'site', '.env', 'x.key', 'c d', 'e ', '#a', '!a', '- a', '; a', 'a\\b', '[a', 'a]', '*', 'ä'];
+const GIT_PARTS = ['*', '*', '**', '**', '***', '?', '??', '*.key', '**.key', '*b**', '.*', '[ab]', '[!a]*', '[^a]', '[a-c]*', '[b-a]', '[a-]*',
+  '[]a]*', '[[:alpha:]]?', '[[:nope:]]', '[[:a]*', '[[.a.]]', '[a/b]', '[\\!#]a', '\\a', '\\*', '\\[a', 'a\\\\b', 'e\\ ', 'a\\', '.', ''];
+
+function generateGitTree(next, pick, depth = 0) {
+  const names = new Set(Array.from({ length: 7 - depth }, () => pick(GIT_NAMES)));
+  return [...names].flatMap((name) => depth < 3 && next() < 0.45 ? generateGitTree(next, pick, depth + 1).map((path) => `${name}/${path}`) : [name]);
+}
+
+function generateGitList(next, pick, files) {
+  const rule = () => {
+    if (next() < 0.05) return pick(['', '  ', '# a', '!', '/', '*', '!*/']);
+    const parts = pick(files).split('/').slice(pick([0, 0, 1, -1])).slice(0, pick([1, 2, 4])).map((name) => next() < 0.4 ? pick(GIT_PARTS) : name);
+    return pick(['', '', '', '!', '!', '\\']) + pick(['', '', '', '/', '/', '**/']) + parts.join('/') + pick(['', '', '', '', '', '/', '/', '/**', '//']) +
+      pick(['', '', '', '', '', '', '  ', '\t']);
+  };
+  const end = pick(['\n', '\n', '\r\n']);
+  return pick(['', '', '', '\ufeff']) + Array.from({ length: pick([2, 4, 8]) }, rule).join(end) + pick([end, '']);
+}
+
+test(`a .gitignore file selects the files that Git does (SEED=${SEED}, LISTS=${LISTS})`, { skip: lacking('git') }, async (t) => {
+  const next = random(SEED);
+  const pick = (list) => list[Math.floor(next() * list.length)];
+  const work = writeFiles(tempDir(t), { 'site/new': '' });
+  const ticket = await node.output(['send', '-q', 'site'], { cwd: work });
+  const env = { PATH: process.env.PATH, GIT_DIR: join(work, 'git'), GIT_CONFIG_NOSYSTEM: '1' };
+  const git = async (args, cwd) => (await promisify(execFile)('git', args, { cwd, env })).stdout;
+  let [parent, files, selective] = [undefined, undefined, 0];
+  await git(['init', '-q'], work);
+
+  for (let i = 0; i < LISTS; i++) {
+    if (i % 10 === 0) {
+      files = generateGitTree(next, pick);
+      parent = writeFiles(tempDir(t), Object.fromEntries(files.map((path) => [`site/${path}`, ''])));
+    }
+    const texts = Array.from({ length: pick([1, 1, 2]) }, () => generateGitList(next, pick, files));
+    const options = texts.map((text, n) => {
+      writeFileSync(join(work, `${n}.gitignore`), text);
+      return `--exclude-from=${work}/${n}.gitignore`;
+    });
+    const [cwd, source] = pick([[parent, 'site'], [join(parent, 'site'), '.']]);
+    const [listed, hash, plan] = await Promise.all([git(['--work-tree=.', 'ls-files', '-z', '--others', ...options], join(parent, 'site')),
+      node.output(['add', '-q', source, ...options], { cwd }),
+      node.succeed(['get', '-q', '--delete', '--dry-run', '--exclude=/new', ticket, ...options], { cwd: parent })]);
+    const expected = listed.split('\0').filter(Boolean).sort();
+    const stored = (await node.api('GET', `/collections/${hash}?limit=1000`)).items.map((item) => item.path);
+    const deleted = plan.out.split('\n').map((line) => line.slice('delete\t'.length).replaceAll('\\\\', '\\'));
+    const among = (paths) => files.filter((file) => paths.includes(`site/${file}`)).sort();
+    assert.deepEqual(among(stored), expected, `add with ${JSON.stringify(texts)}`);
+    assert.deepEqual(among(deleted), expected, `get --delete with ${JSON.stringify(texts)}`);
+    selective += expected.length > 0 && expected.length < files.length;
+  }
+  assert.ok(selective > LISTS / 3, `only ${selective} lists select a part of the files`);
+});

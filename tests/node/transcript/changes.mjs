@@ -15,6 +15,14 @@ export const CHANGES = [
     },
   },
   {
+    reason: 'An exclude rule that seems to mean a path, but does not apply to it, could send a secret.',
+    upgrade: 'Correct the rule, or put a + line for the path before it.',
+    steps: {
+      [String.raw`atlas: cp -a site c; printf '%s\n' c '+ /bin/run' '/*/*' "$(dirname $PWD)/*/*/*" '/srv/*/.env' >rules; ` +
+        'firn add $PWD/c --exclude-from rules >&2 && firn ls c']: ['exit: 0 -> 2'],
+    },
+  },
+  {
     reason: 'A shared setting is not rewritten into the forms that 0.2.0 could read.',
     upgrade: 'None, unless a script compares the listed value as a string. Both forms mean the same to every node.',
     steps: { 'ivy: GET /cluster/settings': ['body.items.0.value: "90m" -> "1.5h"'] },

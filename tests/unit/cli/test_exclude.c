@@ -194,8 +194,8 @@ TEST(exclude, generated_files_select_the_same_paths_as_rsync)
         char *rules = read_text("lists", i);
         struct exclude_list l = {0};
 
-        if (exclude_add_file(&l, slice_of_string(rules), &(struct errmsg){0}) ==
-            ERR_OK)
+        if (exclude_add_file(&l, "list", slice_of_string(rules),
+                             &(struct errmsg){0}) == ERR_OK)
             compare_with_rsync(&l, i, rules);
         else
             refused++;
