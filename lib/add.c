@@ -7,12 +7,16 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file_change.h"
 #include "base/holes.h"
+#include "base/minmax.h"
 #include "crypto/ticket.h"
+#include "crypto/tree.h"
 #include "lib/firn_int.h"
 #include "store/store.h"
 
 #define READ_BYTES (1u << 20)
+#define READINGS_MAX 3          /* attempts to add a file that changes */
 #define ROOM_AHEAD (256u << 10) /* the store writes so many bytes at once */
 
 /* ---- piece by piece --------------------------------------------------------*/
@@ -93,6 +97,7 @@ static enum err write_piece(struct firn_add *add, const void *bytes, size_t len,
 struct finish_call {
     struct node_call call;
     struct store_add *add;
+    const struct hash *expected; /* may be NULL */
     struct hash hash;
 };
 
@@ -109,15 +114,16 @@ static void finish_run(struct node_call *c)
 {
     struct finish_call *f = (struct finish_call *)c;
 
-    store_add_finish(f->add, NULL, NULL, on_added, f);
+    store_add_finish(f->add, f->expected, NULL, on_added, f);
 }
 
-static enum err finish(struct firn_add *add, struct hash *hash,
-                       struct errmsg *em)
+static enum err finish(struct firn_add *add, const struct hash *expected,
+                       struct hash *hash, struct errmsg *em)
 {
     struct finish_call f = {
         .call = {.node = add->part.node, .run = finish_run, .is_cleanup = true},
-        .add = add->add};
+        .add = add->add,
+        .expected = expected};
     enum err e = add->add != NULL ? check_node(add->part.node, em) : ERR_CLOSED;
 
     if (e == ERR_OK) {
@@ -153,7 +159,7 @@ enum firn_status firn_add_finish(struct firn_add *add,
 {
     struct errmsg em = {0};
     struct hash h;
-    enum err e = finish(add, &h, &em);
+    enum err e = finish(add, NULL, &h, &em);
 
     if (e == ERR_OK)
         hash_format(&h, hash);
@@ -221,19 +227,23 @@ static enum err skip_hole(struct firn_add *add, int fd, uint64_t size)
                : ERR_CLOSED;
 }
 
-/* `sparse_size` is the size of a file with holes, or else 0. */
-static enum err copy_file(struct firn_add *add, int fd, uint64_t sparse_size,
-                          struct errmsg *em)
+/* Copy up to `max` bytes. `sparse_size` is the size of a file with holes, or else 0. */
+static enum err copy_file(struct firn_add *add, int fd, uint64_t max,
+                          uint64_t sparse_size, struct errmsg *em)
 {
     char *bytes = malloc(READ_BYTES);
     enum err e = bytes != NULL ? ERR_OK : ERR_NOMEM;
     ssize_t n = 1;
 
     while (e == ERR_OK && n > 0) {
+        off_t at;
+
         e = sparse_size > 0 ? skip_hole(add, fd, sparse_size) : ERR_OK;
         if (e != ERR_OK)
             break;
-        n = read(fd, bytes, READ_BYTES);
+        at = max != UINT64_MAX ? lseek(fd, 0, SEEK_CUR) : 0;
+        n = at >= 0 ? read(fd, bytes, min_u64(READ_BYTES, max - (uint64_t)at))
+                    : -1;
         if (n < 0 && errno == EINTR)
             n = 1;
         else if (n < 0)
@@ -245,18 +255,51 @@ static enum err copy_file(struct firn_add *add, int fd, uint64_t sparse_size,
     return e;
 }
 
+/* Hash the first `size` bytes. ERR_MISMATCH: the file has become shorter. */
+static enum err hash_prefix(int fd, uint64_t size, struct hash *out)
+{
+    char *bytes = malloc(READ_BYTES);
+    enum err e = bytes != NULL ? ERR_OK : ERR_NOMEM;
+    struct hasher h;
+
+    hasher_init(&h, NULL, NULL);
+    while (e == ERR_OK && h.size < size) {
+        ssize_t n =
+            pread(fd, bytes, min_u64(READ_BYTES, size - h.size), (off_t)h.size);
+
+        if (n > 0)
+            e = hasher_feed(&h, bytes, (size_t)n);
+        else if (n == 0)
+            e = ERR_MISMATCH;
+        else if (errno != EINTR)
+            e = err_from_errno(errno);
+    }
+    free(bytes);
+    return e == ERR_OK ? hasher_finish(&h, out) : e;
+}
+
+/* Returns ERR_MISMATCH, and adds nothing, if a write may have torn the content. With `compares`, the
+ * file is read twice, and only its initial bytes must stay the same, as in a growing log. */
 static enum err add_open_file(struct firn_node *node, int fd, const char *name,
-                              struct hash *hash, struct errmsg *em)
+                              bool compares, struct hash *hash,
+                              struct errmsg *em)
 {
     struct firn_add *add;
-    uint64_t sparse_size = 0;
+    uint64_t size, sparse_size = 0;
+    struct hash first;
     struct stat st;
-    enum err e = begin(node, &add, em);
+    enum err e;
 
+    if (file_watch(fd, &st) != 0 || (compares && lseek(fd, 0, SEEK_SET) != 0))
+        return err_from_errno(errno);
+    size = S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
+    e = compares ? hash_prefix(fd, size, &first) : ERR_OK;
+    if (e == ERR_OK)
+        e = begin(node, &add, em);
     if (e != ERR_OK)
         return e;
-    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0) {
-        uint64_t size = (uint64_t)st.st_size, data = holes_allocated(fd);
+    if (size > 0) {
+        uint64_t data = holes_allocated(fd);
 
         sparse_size = data < size ? size : 0;
         e = store_add_expect(add->add, data);
@@ -264,11 +307,27 @@ static enum err add_open_file(struct firn_node *node, int fd, const char *name,
     if (e == ERR_OK && store_name_is_valid(name, strlen(name)))
         e = store_add_name(add->add, name, strlen(name));
     if (e == ERR_OK)
-        e = copy_file(add, fd, sparse_size, em);
+        e = copy_file(add, fd, compares ? size : UINT64_MAX, sparse_size, em);
+    if (e == ERR_OK && !compares && file_has_changed(fd, &st))
+        e = ERR_MISMATCH;
     if (e == ERR_OK)
-        return finish(add, hash, em);
+        return finish(add, compares ? &first : NULL, hash, em);
     firn_add_abort(add);
     return e;
+}
+
+static enum err add_untorn(struct firn_node *node, int fd, const char *name,
+                           struct hash *hash, struct errmsg *em)
+{
+    for (unsigned i = 0; i < READINGS_MAX; i++) {
+        enum err e = add_open_file(node, fd, name, i > 0, hash, em);
+
+        if (e != ERR_MISMATCH)
+            return e;
+        *em = (struct errmsg){0};
+    }
+    err_set(em, "the file changed while it was read");
+    return ERR_CONFLICT;
 }
 
 enum firn_status firn_add_file(struct firn_node *node, const char *path,
@@ -282,7 +341,7 @@ enum firn_status firn_add_file(struct firn_node *node, const char *path,
     enum err e = fd < 0 ? err_from_errno(errno) : ERR_OK;
 
     if (e == ERR_OK) {
-        e = add_open_file(node, fd, slash != NULL ? slash + 1 : path, &h, &em);
+        e = add_untorn(node, fd, slash != NULL ? slash + 1 : path, &h, &em);
         close(fd);
     }
     if (e == ERR_OK)

@@ -135,6 +135,8 @@ FIRN_API size_t firn_addresses(struct firn_node *node,
 
 #define FIRN_HASH_SIZE 65 /* 64 hex digits and NUL */
 
+/* FIRN_CONFLICT: the file was rewritten while it was read. Of a file that only grows, the
+ * beginning is added. */
 FIRN_API enum firn_status firn_add_file(struct firn_node *node,
                                         const char *path,
                                         char hash[FIRN_HASH_SIZE],

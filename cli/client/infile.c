@@ -30,9 +30,10 @@ enum err infile_open(struct infile *f, const char *name, struct errmsg *em)
     f->em = em;
     f->size = HTTP_SIZE_UNKNOWN;
     f->fd = STDIN_FILENO;
+    hasher_init(&f->hasher, NULL, NULL);
     if (strcmp(name, "-") != 0)
         f->fd = open(name, O_RDONLY | O_CLOEXEC);
-    if (f->fd < 0 || fstat(f->fd, &st) != 0)
+    if (f->fd < 0 || file_watch(f->fd, &st) != 0)
         return fail_input(em);
     if (S_ISDIR(st.st_mode)) {
         err_set(em, "this is a directory; give the name of a file");
@@ -76,7 +77,7 @@ bool infile_forget_changes(struct infile *f)
 {
     struct stat now;
 
-    if (!S_ISREG(f->opened.st_mode) || fstat(f->fd, &now) != 0 ||
+    if (!S_ISREG(f->opened.st_mode) || file_watch(f->fd, &now) != 0 ||
         now.st_size != f->opened.st_size)
         return false;
     f->opened = now;
@@ -84,26 +85,65 @@ bool infile_forget_changes(struct infile *f)
     return true;
 }
 
-enum err infile_check(struct infile *f, struct errmsg *em)
+enum err infile_fail_changed(struct infile *f, struct errmsg *em)
 {
-    if (!f->refuses_changes || !infile_has_changed(f))
-        return ERR_OK;
     f->is_unreadable = true;
-    err_set(em, "the file changed while it was read, so nothing was added\n"
-                "Stop the program or VM that writes to it, or add a snapshot.");
+    err_set(em, "the file changed while it was read\n"
+                "Stop the program or VM that writes to it, or use a snapshot.");
     return ERR_CONFLICT;
 }
 
-void infile_warn_changed(const char *name, size_t more)
+enum err infile_check(struct infile *f, struct errmsg *em)
 {
-    if (more == 0)
-        cli_warn("%s changed while it was read, so the stored copy may be "
-                 "inconsistent.",
-                 name);
-    else
-        cli_warn("%s and %zu more changed while they were read, so the stored "
-                 "copies may be inconsistent.",
-                 name, more);
+    return f->guard != INFILE_SETTLED && infile_has_changed(f)
+               ? infile_fail_changed(f, em)
+               : ERR_OK;
+}
+
+/* Does the file still have the bytes that were read? They end at its position. */
+static bool rereads_equally(const struct infile *f)
+{
+    off_t end = lseek(f->fd, 0, SEEK_CUR), at = end - (off_t)f->hasher.size;
+    struct hasher first = f->hasher, second;
+    struct hash hashes[2];
+    uint8_t piece[64 * 1024];
+
+    hasher_init(&second, NULL, NULL);
+    while (at < end && !interrupt_seen()) {
+        ssize_t n = pread(f->fd, piece,
+                          min_u64(sizeof piece, (uint64_t)(end - at)), at);
+
+        if (n <= 0 || hasher_feed(&second, piece, (size_t)n) != ERR_OK)
+            return false;
+        at += n;
+    }
+    return hasher_finish(&first, &hashes[0]) == ERR_OK &&
+           hasher_finish(&second, &hashes[1]) == ERR_OK &&
+           hash_equal(&hashes[0], &hashes[1]);
+}
+
+/* `piece` has just been read. */
+static enum err compare_at_end(struct infile *f, struct slice piece,
+                               bool is_last)
+{
+    enum err e = hasher_feed(&f->hasher, piece.ptr, piece.len);
+
+    if (e != ERR_OK || !is_last || !infile_has_changed(f) || rereads_equally(f))
+        return e;
+    return interrupt_seen() ? ERR_CANCELLED : infile_fail_changed(f, f->em);
+}
+
+/* Once the node has all bytes of a known size, it is too late to fail. */
+static enum err guard_piece(struct infile *f, struct slice piece)
+{
+    bool has_size = f->size != HTTP_SIZE_UNKNOWN;
+
+    if (has_size && piece.len == 0)
+        return ERR_OK;
+    if (f->guard != INFILE_COMPARE || !S_ISREG(f->opened.st_mode))
+        return infile_check(f, f->em);
+    return compare_at_end(
+        f, piece, has_size ? f->done + piece.len == f->size : piece.len == 0);
 }
 
 static void count_bytes(struct infile *f, uint64_t len)
@@ -127,12 +167,14 @@ void infile_seek(struct infile *f, uint64_t offset)
     if (f->count != NULL)
         atomic_fetch_add(f->count, offset - f->done);
     f->done = offset;
+    hasher_init(&f->hasher, NULL, NULL);
     (void)lseek(f->fd, (off_t)offset, SEEK_SET);
 }
 
 enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
 {
     struct infile *f = arg;
+    enum err e;
     ssize_t n;
 
     if (f->size != HTTP_SIZE_UNKNOWN && cap > f->size - f->done)
@@ -150,10 +192,9 @@ enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
         err_set(f->em, "the file became shorter while it was read");
         return ERR_TRUNCATED;
     }
-    /* Once the node has all bytes of a known size, it is too late to fail. */
-    if ((n > 0 || f->size == HTTP_SIZE_UNKNOWN) &&
-        infile_check(f, f->em) != ERR_OK)
-        return ERR_CONFLICT;
+    e = guard_piece(f, (struct slice){out, (size_t)n});
+    if (e != ERR_OK)
+        return e;
     *len_out = (size_t)n;
     count_bytes(f, (uint64_t)n);
     return ERR_OK;
@@ -259,6 +300,33 @@ enum err infile_hash(const struct cli *c, struct infile *f, const char *label,
     if (e == ERR_OK)
         hash_format(&hash, f->hash);
     return e;
+}
+
+enum err infile_settle(const struct cli *c, struct infile *f, struct errmsg *em)
+{
+    char first[HASH_TEXT_SIZE];
+    enum err e;
+
+    if (file_watch(f->fd, &f->opened) != 0)
+        return fail_input(em);
+    f->has_changed = f->is_unreadable = false;
+    f->hash[0] = '\0';
+    infile_seek(f, 0);
+    if (f->opened.st_size == 0) {
+        f->size = HTTP_SIZE_UNKNOWN;
+        f->guard = INFILE_COMPARE;
+        return ERR_OK;
+    }
+    f->size = (uint64_t)f->opened.st_size;
+    f->guard = INFILE_SETTLED;
+    e = infile_hash(c, f, "Checking", em);
+    if (e != ERR_OK || !infile_has_changed(f))
+        return e;
+    memcpy(first, f->hash, sizeof first);
+    e = infile_hash(c, f, "Checking", em);
+    return e == ERR_OK && strcmp(first, f->hash) != 0
+               ? infile_fail_changed(f, em)
+               : e;
 }
 
 enum err infile_send(struct cli *c, struct infile *f, struct http_request *rq,

@@ -12,6 +12,17 @@
 #include "cli/client/api.h"
 #include "cli/util/progress.h"
 #include "crypto/hash.h"
+#include "crypto/tree.h"
+
+/* How a regular file is kept from arriving torn, if a program writes to it while it is read. Two
+ * passes that read the same bytes prove that the file had those bytes between the passes. */
+enum infile_guard {
+    /* After a change, read the same length again at the end, and accept equal bytes, as of a growing
+     * log. The file must be read in order. */
+    INFILE_COMPARE,
+    INFILE_REFUSE, /* every change is an error */
+    INFILE_SETTLED /* the node verifies `hash`; see infile_settle() */
+};
 
 /* A file or standard input that is streamed to the node with a progress bar.
  *
@@ -29,11 +40,12 @@ struct infile {
      * and any thread may send the file. */
     atomic_uint_fast64_t *count;
     const atomic_bool *stop; /* NULL, or ends the upload when it is true */
-    bool is_unreadable;   /* an error came from the file, not from the node */
-    struct stat opened;   /* zeroed once `fd` is a temporary copy */
-    bool has_changed;     /* see infile_has_changed() */
-    bool refuses_changes; /* set by the caller; see infile_check() */
-    struct errmsg *em;    /* of the current operation */
+    bool is_unreadable; /* an error came from the file, not from the node */
+    struct stat opened; /* zeroed once `fd` is a temporary copy */
+    bool has_changed;   /* see infile_has_changed() */
+    enum infile_guard guard; /* the caller may set it before it reads */
+    struct hasher hasher;    /* of the bytes read, for INFILE_COMPARE */
+    struct errmsg *em;       /* of the current operation */
 };
 
 /* The name "-" means standard input. Errors are those of open() and fstat(). */
@@ -52,8 +64,19 @@ bool infile_has_changed(struct infile *f);
  * nothing, if the size has changed. */
 bool infile_forget_changes(struct infile *f);
 
-/* ERR_CONFLICT if `refuses_changes` is set, and the file has changed. */
+/* ERR_CONFLICT if the file has changed, unless it is settled. */
 ERR_RESULT enum err infile_check(struct infile *f, struct errmsg *em);
+
+/* Report a change as an error of the file. Returns ERR_CONFLICT. */
+ERR_RESULT enum err infile_fail_changed(struct infile *f, struct errmsg *em);
+
+/* Prepare another attempt with a regular file that has changed. Take its present size, and set `hash` to
+ * that of a content that the file has had. The caller must let the node verify it. An empty file gets
+ * INFILE_COMPARE instead.
+ *   ERR_CONFLICT  the bytes have changed again
+ * Other errors are those of infile_hash(). */
+ERR_RESULT enum err infile_settle(const struct cli *c, struct infile *f,
+                                  struct errmsg *em);
 
 /* Read the start of a text into the empty buffer `out`, as UTF-8 without a byte order mark. The
  * result has at least `min` bytes, unless `*is_complete` is set; infile_read() returns the rest.
@@ -63,11 +86,8 @@ ERR_RESULT enum err infile_check(struct infile *f, struct errmsg *em);
 ERR_RESULT enum err infile_read_text(struct infile *f, size_t min,
                                      struct buf *out, bool *is_complete);
 
-/* Warn that the file `name`, and `more` others, have changed. Thread: main. */
-void infile_warn_changed(const char *name, size_t more);
-
 /* An http_read_fn. If the file grows, only its initial length is read.
- *   ERR_CONFLICT   from infile_check(); the node then never receives the end of the file
+ *   ERR_CONFLICT   the file has changed; the node then never receives the end of the file
  *   ERR_TRUNCATED  the file became shorter
  *   ERR_CANCELLED  interrupt_seen() while waiting for a pipe or a terminal */
 ERR_RESULT enum err infile_read(void *arg, void *out, size_t cap,

@@ -80,6 +80,7 @@ static enum err hash_file(struct file_reader *r,
     enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
 
     hasher_init(&h, NULL, NULL);
+    r->file.guard = INFILE_REFUSE;
     while (e == ERR_OK && len > 0) {
         e = atomic_load(r->worker->stop) || interrupt_seen()
                 ? ERR_CANCELLED
@@ -92,9 +93,8 @@ static enum err hash_file(struct file_reader *r,
     if (e == ERR_OK)
         hash_format(&root, out);
     free(piece);
-    r->file.done = 0;
-    if (e == ERR_OK && lseek(r->file.fd, 0, SEEK_SET) != 0)
-        e = ERR_IO;
+    r->file.guard = INFILE_COMPARE;
+    infile_seek(&r->file, 0);
     return e;
 }
 
@@ -110,6 +110,12 @@ static enum err find_file(struct file_sender *s, struct file_reader *r,
              : !upload_may_be_needless(&r->worker->cli, &r->file)))
         return ERR_OK;
     e = hash_file(r, s->sent->hashes[entry]);
+    /* The upload handles a change. */
+    if (r->file.is_unreadable && infile_has_changed(&r->file)) {
+        r->file.is_unreadable = false;
+        err_set(em, "%s", "");
+        return ERR_OK;
+    }
     if (e == ERR_OK)
         e = fetch_is_held(&r->worker->cli, s->sent->hashes[entry], found, em);
     if (e == ERR_OK)
@@ -159,7 +165,6 @@ static enum err send_file(struct pool_worker *w, struct file_sender *s,
     else if (e == ERR_OK)
         e = put_file(s, &r, entry, em);
     if (e == ERR_OK) {
-        s->sent->changes[entry] = infile_has_changed(&r.file);
         stat_cache_confirm(s->sent->cache, entry, r.file.fd);
         cache_hash(s, entry);
     }
@@ -200,7 +205,7 @@ static bool append_file(struct send_batch *b, size_t entry)
     size_t size = size_of(b->sender, entry), before = b->body.len;
     int fd = open(b->sender->sent->list->sources[entry], O_RDONLY | O_CLOEXEC);
     struct stat st;
-    bool ok = fd >= 0 && fstat(fd, &st) == 0 &&
+    bool ok = fd >= 0 && file_watch(fd, &st) == 0 &&
               batch_add_head(&b->body, BATCH_CONTENT, size) == ERR_OK &&
               buf_reserve(&b->body, size + 1) == ERR_OK &&
               read(fd, b->body.ptr + b->body.len, size + 1) == (ssize_t)size &&

@@ -19,8 +19,8 @@ struct sent_files {
     bool skips_unreadable;    /* a file that has vanished is always skipped */
     bool checks_known;
     char (*hashes)[HASH_TEXT_SIZE];
-    enum err *failures; /* the read error of a skipped file, or ERR_OK */
-    bool *changes;      /* set if the file has changed while it was read */
+    enum err *
+        failures; /* the read error of a skipped file, or ERR_OK; ERR_CONFLICT: it kept changing */
 };
 
 /* Store the files on the node as cached files, and fill the arrays. `label` is

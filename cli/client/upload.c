@@ -1,8 +1,10 @@
 #include "cli/client/upload.h"
 
+#include <assert.h>
 #include <endian.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -26,6 +28,8 @@
 #define SAMPLED_MIN (UINT64_C(64) << 20)
 #define SAMPLES 128
 #define READ_MIN (8u << 10) /* bytes; a part ends if it has less space left */
+#define SETTLINGS_MAX 2
+#define BLOBS_PATH "/api/v1/blobs"
 #define OPTIONS_PATH "/api/v1/upload-options"
 
 struct blob_upload {
@@ -415,14 +419,17 @@ static bool offers_sparse(const json_t *options)
     return api_contains(options, "encodings", SPARSE_CODING);
 }
 
-enum err upload_blob(struct cli *c, struct infile *f, const char *path,
-                     const struct path *base, struct http_reply *out,
-                     struct errmsg *em)
+static bool is_at_start(const struct infile *f)
 {
-    struct blob_upload u = {.f = f,
-                            .is_regular = f->size != HTTP_SIZE_UNKNOWN &&
-                                          lseek(f->fd, 0, SEEK_CUR) == 0,
-                            .channel = -1};
+    return f->size != HTTP_SIZE_UNKNOWN && lseek(f->fd, 0, SEEK_CUR) == 0;
+}
+
+static enum err upload_once(struct cli *c, struct infile *f, const char *path,
+                            const struct path *base, struct http_reply *out,
+                            struct errmsg *em)
+{
+    struct blob_upload u = {
+        .f = f, .is_regular = is_at_start(f), .channel = -1};
     json_auto_t *options = NULL;
     /* The timestamps of a device do not change with its content, so a resumed upload could mix
      * two contents. */
@@ -455,6 +462,60 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
     }
     if (e == ERR_OK && can_resume && !is_resumable && tus_needs_parts(out))
         e = put_in_parts(c, &u, path, out, em);
+    return e;
+}
+
+/* ---- a file that changes ---- */
+
+static bool has_failed_by_change(struct infile *f, enum err e,
+                                 const struct http_reply *reply)
+{
+    return (e != ERR_OK ? f->is_unreadable
+                        : has_problem(reply, "hash_mismatch")) &&
+           infile_has_changed(f);
+}
+
+static enum err upload_settled(struct cli *c, struct infile *f,
+                               const char *path, const struct path *base,
+                               struct http_reply *out, struct errmsg *em)
+{
+    enum err e = infile_settle(c, f, em);
+    char *verified;
+
+    assert(strncmp(path, BLOBS_PATH, strlen(BLOBS_PATH)) == 0);
+    if (e != ERR_OK)
+        return e;
+    if (asprintf(&verified, BLOBS_PATH "%s%s%s", *f->hash != '\0' ? "/" : "",
+                 f->hash, path + strlen(BLOBS_PATH)) < 0)
+        return ERR_NOMEM;
+    e = upload_once(c, f, verified, base, out, em);
+    free(verified);
+    return e;
+}
+
+/* Most methods skip parts of the file, or leave the reading to the node, so INFILE_COMPARE cannot guard
+ * them. The first attempt ends at any change instead, which costs a file at rest nothing. */
+enum err upload_blob(struct cli *c, struct infile *f, const char *path,
+                     const struct path *base, struct http_reply *out,
+                     struct errmsg *em)
+{
+    bool may_settle = f->guard == INFILE_COMPARE &&
+                      S_ISREG(f->opened.st_mode) && is_at_start(f);
+    enum err e;
+
+    if (may_settle)
+        f->guard = INFILE_REFUSE;
+    e = upload_once(c, f, path, base, out, em);
+    for (unsigned i = 0; may_settle && has_failed_by_change(f, e, out); i++) {
+        http_reply_clear(out);
+        *out = (struct http_reply){0};
+        if (i == SETTLINGS_MAX) {
+            e = infile_fail_changed(f, em);
+            break;
+        }
+        *em = (struct errmsg){0};
+        e = upload_settled(c, f, path, base, out, em);
+    }
     problem_read_code(out, c->problem);
     return e;
 }

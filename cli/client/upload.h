@@ -19,7 +19,8 @@
 #include "cli/client/infile.h"
 
 /* PUT the file to `path`, which is /api/v1/blobs or the path of an image, with any query. `base` is the
- * route that lists an earlier version, or NULL for no delta. Results are those of infile_put(), and `c->problem` is set. */
+ * route that lists an earlier version, or NULL for no delta. Results are those of infile_put(), and `c->problem` is set.
+ * A file that changes is sent again, unless it has INFILE_REFUSE, as an image must. */
 ERR_RESULT enum err upload_blob(struct cli *c, struct infile *f,
                                 const char *path, const struct path *base,
                                 struct http_reply *out, struct errmsg *em);

@@ -73,7 +73,7 @@ static enum err print_added(const struct cli *c, const char *name, json_t *v)
 
 /* If `count` is set, any thread may call this; see struct infile. */
 static enum err add_file(struct cli *c, const char *name, const char *tag,
-                         atomic_uint_fast64_t *count, bool *has_changed,
+                         atomic_uint_fast64_t *count, bool *is_unreadable,
                          json_t **out, struct errmsg *em)
 {
     struct infile f;
@@ -82,14 +82,14 @@ static enum err add_file(struct cli *c, const char *name, const char *tag,
     f.count = count;
     if (e == ERR_OK)
         e = send_file(c, &f, tag, out, em);
-    *has_changed = e == ERR_OK && infile_has_changed(&f);
+    *is_unreadable = e != ERR_OK && f.is_unreadable;
     infile_close(&f);
     return e;
 }
 
 static enum err add_unpacked(struct cli *c, const struct opts *o,
-                             const char *name, bool *has_changed, json_t **out,
-                             struct errmsg *em)
+                             const char *name, bool *is_unreadable,
+                             json_t **out, struct errmsg *em)
 {
     char new_name[PATH_MAX];
     struct infile f;
@@ -99,9 +99,20 @@ static enum err add_unpacked(struct cli *c, const struct opts *o,
         e = infile_unpack(c, o, false, &f, new_name, em);
     if (e == ERR_OK)
         e = send_file(c, &f, opts_value(o, "tag"), out, em);
-    *has_changed = e == ERR_OK && infile_has_changed(&f);
+    *is_unreadable = e != ERR_OK && f.is_unreadable;
     infile_close(&f);
     return e;
+}
+
+/* With --skip-unreadable, note that a file has failed or kept changing, and return true. */
+static bool skip_unreadable(const struct cli *c, const struct opts *o,
+                            const char *name, const struct errmsg *why)
+{
+    if (!opts_has(o, "skip-unreadable") || why == NULL)
+        return false;
+    cli_note(c, "not added: %s: %.*s", name, (int)strcspn(why->text, "\n"),
+             why->text);
+    return true;
 }
 
 enum add_method { ADD_BLOB, ADD_COLLECTION, ADD_EXCLUDED, ADD_UNREADABLE };
@@ -161,7 +172,7 @@ static enum err add_one(struct cli *c, const struct opts *o,
     enum add_method method = choose_method(o, excludes, name);
     struct errmsg em = {0};
     json_auto_t *v = NULL;
-    bool has_changed = false;
+    bool is_unreadable = false;
     enum err e;
 
     *c->problem = '\0'; /* of the previous argument */
@@ -176,14 +187,14 @@ static enum err add_one(struct cli *c, const struct opts *o,
     } else {
         do
             e = infile_unpack_is_wanted(o)
-                    ? add_unpacked(c, o, name, &has_changed, &v, &em)
+                    ? add_unpacked(c, o, name, &is_unreadable, &v, &em)
                     : add_file(c, name, opts_value(o, "tag"), NULL,
-                               &has_changed, &v, &em);
+                               &is_unreadable, &v, &em);
         while (e != ERR_OK && infile_is_repeatable(name) &&
                failover_leave_full(c, &em));
     }
-    if (has_changed)
-        infile_warn_changed(name, 0);
+    if (is_unreadable && skip_unreadable(c, o, name, &em))
+        return ERR_OK;
     if (e == ERR_OK)
         e = print_added(c, name, v);
     if (e != ERR_OK)
@@ -203,7 +214,7 @@ enum { SMALL_CONNECTIONS = 64, LARGE_CONNECTIONS = 2 };
 struct added_file {
     atomic_bool is_done; /* set last */
     enum err e;
-    bool has_changed;
+    bool is_unreadable;
     bool lacks_space;  /* on the node */
     json_t *v;         /* the node's response */
     struct errmsg *em; /* the error message; NULL if out of memory */
@@ -235,7 +246,7 @@ static enum err add_nth(struct pool_worker *w, void *arg, size_t i,
         return ERR_OK;
     *w->cli.problem = '\0';
     f->e = add_file(&w->cli, opts_arg(a->o, a->first + i), NULL, w->done,
-                    &f->has_changed, &f->v, em);
+                    &f->is_unreadable, &f->v, em);
     f->lacks_space = strcmp(w->cli.problem, "no_space") == 0;
     if (f->e != ERR_OK)
         f->em = malloc(sizeof *f->em);
@@ -265,12 +276,12 @@ static void fail_file(struct file_adder *a, size_t i, enum err e,
 static void print_result(struct file_adder *a, size_t i)
 {
     struct added_file *f = &a->files[i];
+    const char *name = opts_arg(a->o, a->first + i);
 
-    if (f->has_changed)
-        infile_warn_changed(opts_arg(a->o, a->first + i), 0);
     if (f->e == ERR_OK)
-        f->e = print_added(a->c, opts_arg(a->o, a->first + i), f->v);
-    if (f->e != ERR_OK)
+        f->e = print_added(a->c, name, f->v);
+    if (f->e != ERR_OK &&
+        !(f->is_unreadable && skip_unreadable(a->c, a->o, name, f->em)))
         fail_file(a, i, f->e, f->em);
     json_decref(f->v);
     free(f->em);
@@ -848,6 +859,9 @@ const struct cmd blobs_commands[] = {
          "\n"
          "When a folder is added again, only files whose size, times or inode\n"
          "have changed are read. --checksum without SUM reads all files.\n"
+         "A file that is rewritten while it is read counts as unreadable. Of "
+         "a\n"
+         "file that only grows, such as a log, the beginning is stored.\n"
          "\n"
          "If PATH is an http or https URL, the node downloads the file, and\n"
          "continues if firn is interrupted. SUM is sha256:HEX, sha512:HEX, or\n"

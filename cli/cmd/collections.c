@@ -15,7 +15,6 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/client/failover.h"
-#include "cli/client/infile.h"
 #include "cli/client/send_files.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/collections.h"
@@ -240,6 +239,8 @@ static enum err note_failures(struct cli *c, const struct sent_files *s,
     for (size_t i = 0; i < s->list->len; i++) {
         if (s->failures[i] == ERR_NOT_FOUND)
             note_path(c, s->list->sources[i], TREE_VANISHED);
+        else if (s->failures[i] == ERR_CONFLICT)
+            note_path(c, s->list->sources[i], "changed while it was read");
         else if (s->failures[i] != ERR_OK)
             note_path(c, s->list->sources[i], err_text(s->failures[i]));
         else
@@ -249,18 +250,6 @@ static enum err note_failures(struct cli *c, const struct sent_files *s,
         return ERR_OK;
     err_set(em, "nothing is left to send");
     return ERR_NOT_FOUND;
-}
-
-static void warn_of_changes(const struct sent_files *s)
-{
-    const char *first = NULL;
-    size_t count = 0;
-
-    for (size_t i = 0; i < s->list->len; i++)
-        if (s->changes[i] && count++ == 0)
-            first = s->list->sources[i];
-    if (count > 0)
-        infile_warn_changed(first, count - 1);
 }
 
 /* The hashes come from the node, so each node has its own cache. */
@@ -285,8 +274,7 @@ static enum err add_list(struct cli *c, const struct opts *o,
 
     s.hashes = calloc(l->len, sizeof *s.hashes);
     s.failures = calloc(l->len, sizeof *s.failures);
-    s.changes = calloc(l->len, sizeof *s.changes);
-    if (s.hashes == NULL || s.failures == NULL || s.changes == NULL)
+    if (s.hashes == NULL || s.failures == NULL)
         goto done;
     choose_name(l, name, sizeof name);
     s.cache = open_cache(c, o, l);
@@ -305,13 +293,10 @@ static enum err add_list(struct cli *c, const struct opts *o,
         if (e != ERR_CONFLICT && e != ERR_NOT_FOUND)
             break;
     }
-    if (e == ERR_OK)
-        warn_of_changes(&s);
 done:
     stat_cache_close(s.cache);
     free(s.hashes);
     free(s.failures);
-    free(s.changes);
     return e;
 }
 

@@ -83,7 +83,7 @@ static enum err open_file(struct tar_source *s, uint64_t size)
 {
     s->fd =
         open(s->list->sources[s->next - 1], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (s->fd < 0 || fstat(s->fd, &s->opened) != 0)
+    if (s->fd < 0 || file_watch(s->fd, &s->opened) != 0)
         return fail_file(s, false);
     s->left = size;
     hasher_init(&s->hasher, NULL, NULL);

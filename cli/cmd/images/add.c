@@ -356,7 +356,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     path_auto_t p = {0}, base = {0};
     enum err e = infile_open(&f, w->file, em);
 
-    f.refuses_changes = true;
+    f.guard = INFILE_REFUSE; /* a growing disk is incomplete */
     if (e == ERR_OK && device_is_block(w->file))
         prepare_device(c, w, &f);
     if (e == ERR_OK)

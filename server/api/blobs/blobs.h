@@ -124,8 +124,7 @@ struct upload_job {
     uint64_t copy_end;           /* of the latest COPY record */
     struct delta_decoder *delta; /* NULL: the body is not a delta */
     struct upload_target target;
-    bool is_part;         /* see upload_begin_part() */
-    bool refuses_changes; /* of the client's file, while the node reads it */
+    bool is_part; /* see upload_begin_part() */
     /* Inspects the first piece of the content, and may refuse the upload by replying.
      * May be NULL. */
     void (*begun)(struct call *c, const char *bytes, size_t len);

@@ -621,7 +621,8 @@ static void copy_step(struct call *c)
         refuse_descriptor(c);
 }
 
-/* Runs again after each wait, until the file is read. */
+/* Runs again after each wait, until the file is read. A change could tear the content, unless its hash is
+ * verified. */
 static void end_descriptor(struct call *c)
 {
     struct upload_job *u = c->job;
@@ -632,7 +633,7 @@ static void end_descriptor(struct call *c)
             refuse_descriptor(c);
         else if (u->begun != NULL)
             inspect_first_bytes(c);
-    } else if (u->refuses_changes &&
+    } else if (!u->target.has_expected &&
                file_has_changed(u->sparse.fd, &u->sparse.received)) {
         refuse_descriptor(c);
     } else if (u->size < u->sparse.size) {

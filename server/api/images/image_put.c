@@ -836,7 +836,6 @@ void handle_image_put(struct call *c)
     if (file == NULL)
         return;
     file->up.begun = image_check_first_bytes;
-    file->up.refuses_changes = true;
     file->up.then = file_added;
     file->up.job.release = file_release;
     store_add_keep(file->up.add, STORE_KEEP_CACHE);

@@ -1,5 +1,7 @@
 /* Blobs through firn.h: what comes in is what goes out, here and on another node. */
 #include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -65,6 +67,80 @@ TEST(lib_blobs, a_sparse_file_stays_sparse)
     CHECK(stat(copy, &st) == 0 && st.st_blocks * 512 <= 65536);
     firn_close(node);
     free(bytes);
+}
+
+enum { CHANGING_SIZE = 8 << 20 };
+
+struct file_writer {
+    int fd;
+    bool appends;
+    atomic_bool stop;
+    atomic_uint writes;
+};
+
+/* In each true state of a rewritten file, its first and its last number differ by at most 1. */
+static void *keep_writing(void *arg)
+{
+    struct file_writer *w = arg;
+
+    for (uint32_t n = 1; !atomic_load(&w->stop); n++) {
+        if (w->appends)
+            CHECK(pwrite(w->fd, "x", 1, CHANGING_SIZE + n - 1) == 1);
+        else
+            CHECK(pwrite(w->fd, &n, 4, 0) == 4 &&
+                  pwrite(w->fd, &n, 4, CHANGING_SIZE - 4) == 4);
+        atomic_store(&w->writes, n);
+    }
+    return NULL;
+}
+
+static enum firn_status add_while_writing(struct firn_node *node, bool appends,
+                                          char hash[FIRN_HASH_SIZE])
+{
+    char path[512], *zeros = calloc(1, CHANGING_SIZE);
+    struct file_writer w = {
+        .fd = open(path_in_test("file", path), O_WRONLY | O_CREAT, 0600),
+        .appends = appends};
+    enum firn_status status;
+    pthread_t thread;
+
+    CHECK(write(w.fd, zeros, CHANGING_SIZE) == CHANGING_SIZE);
+    CHECK(pthread_create(&thread, NULL, keep_writing, &w) == 0);
+    while (atomic_load(&w.writes) == 0)
+        sched_yield();
+    status = firn_add_file(node, path, hash, NULL);
+    atomic_store(&w.stop, true);
+    pthread_join(thread, NULL);
+    close(w.fd);
+    free(zeros);
+    return status;
+}
+
+TEST(lib_blobs, a_changing_file_is_never_torn_and_a_growing_one_is_added)
+{
+    struct firn_node *node = open_test_node("a");
+    char hash[FIRN_HASH_SIZE], copy[512];
+    enum firn_status status = add_while_writing(node, false, hash);
+    uint32_t first, last;
+    uint64_t size;
+
+    /* On a busy machine, the writer can pause for a whole reading. */
+    if (status != FIRN_CONFLICT) {
+        size_t len;
+        uint8_t *got;
+
+        CHECK_FIRN(status);
+        CHECK_FIRN(firn_export(node, hash, path_in_test("copy", copy), &error));
+        got = test_read_file(copy, &len);
+        memcpy(&first, got, 4);
+        memcpy(&last, got + len - 4, 4);
+        CHECK(first - last <= 1);
+        free(got);
+    }
+    CHECK_FIRN(add_while_writing(node, true, hash));
+    CHECK_FIRN(firn_size(node, hash, &size, &error));
+    CHECK(size > CHANGING_SIZE);
+    firn_close(node);
 }
 
 struct seen {
