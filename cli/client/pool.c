@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "base/thread.h"
 #include "cli/client/doubt.h"
-#include "cli/client/failover.h"
 #include "cli/client/pool.h"
 
 enum {
@@ -156,10 +155,8 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
     wait_for_all(&p, &bar);
     for (size_t i = 0; i < len; i++) {
         pthread_join(threads[i].id, NULL);
-        /* With a list of members, a doubt would change the documented exit code. */
-        if (!failover_has_list(c->http))
-            doubt_merge(http_doubt(c->http),
-                        http_doubt(threads[i].worker.cli.http));
+        doubt_merge(http_doubt(c->http),
+                    http_doubt(threads[i].worker.cli.http));
         http_free(threads[i].worker.cli.http);
     }
     progress_end(&bar);

@@ -66,6 +66,10 @@ test('several members in one URL', async (t) => {
   const revisions = async (name) => (await b.api('GET', `/configs/${name}/revisions`)).items.map((r) => r.rollback_of ?? 0).reverse();
   const moves = async (name) => (await b.api('GET', `/image-history/${name}`)).channels[0].moves.map((m) => m.to).reverse().join(' ');
 
+  await t.test('add reports an unknown outcome, also for several files', async () => {
+    for (const files of [[newFile()], [newFile(), newFile()]]) await run(['add', ...files], { at: /^PUT/ }, unknown);
+  });
+
   for (const [name, env] of [['plain', {}], ['signed', { FIRN_SIGNING_KEY: publisher.file }]]) {
     await t.test(`a ${name} configuration changes once, also with another job's change in between`, async () => {
       const between = () => c.succeed(['publish', name, newFile()], { env });
