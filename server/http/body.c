@@ -15,18 +15,9 @@
 /* After this many bytes of a spool, the thread serves its other connections. */
 #define REPLAY_STEP_BYTES (4u << 20)
 
-/* Both fields cover the same bytes, because a request never has a part of a representation. The
- * representation of a PATCH request is its body (RFC 9530, section 3.1). */
-enum digest_field { CONTENT_DIGEST, REPR_DIGEST, DIGEST_FIELDS };
-
-static const char *const field_names[DIGEST_FIELDS] = {
-    [CONTENT_DIGEST] = "Content-Digest",
-    [REPR_DIGEST] = "Repr-Digest",
-};
-
 /* The state of a request that has a digest. */
 struct body_check {
-    struct digests expected[DIGEST_FIELDS];
+    struct digests expected;
     struct digester digester;
     struct digests actual; /* once the digester has finished */
     bool is_deferred;      /* see body_digest_defer() */
@@ -38,13 +29,15 @@ struct body_check {
 
 /* The header or trailer fields that describe the body. */
 struct body_fields {
-    bool has_representation; /* otherwise Repr-Digest is about something else */
+    bool has_representation;
+    bool is_for_service;
     const char *refused_coding;
     unsigned sparse_codings;
-    bool has_digest_field;
-    bool announces_digest; /* in a trailer */
-    struct digests *digests;
-    const char *malformed; /* the name of a field, with the reason in `em` */
+    struct digests digests;
+    unsigned announced; /* the algorithms that a trailer may have */
+    /* The names of fields, or NULL. */
+    const char *with_digest;
+    const char *malformed; /* with the reason in `em` */
     struct errmsg em;
 };
 
@@ -93,38 +86,72 @@ static void read_coding(struct body_fields *f, const char *value)
         f->refused_coding = value;
 }
 
+/* NULL if the node does not check the field. A service has its own rules for fields that are not
+ * current standards, and gets those that begin with X-. */
+static const struct digest_field *
+find_digest_field(const struct body_fields *f, const char *name, size_t len)
+{
+    const struct digest_field *d = digest_field_find(name, len);
+
+    if (d == NULL || (d->is_about_representation && !f->has_representation) ||
+        (f->is_for_service && d->syntax != DIGEST_DICTIONARY))
+        return NULL;
+    return d;
+}
+
+static void read_trailer_names(struct body_fields *f, const char *list)
+{
+    while (*(list += strspn(list, ", \t")) != '\0') {
+        size_t len = strcspn(list, ", \t");
+        const struct digest_field *d = find_digest_field(f, list, len);
+
+        if (d != NULL)
+            f->announced |= digest_field_algorithms(d);
+        list += len;
+    }
+}
+
 static enum MHD_Result on_field(void *cls, enum MHD_ValueKind kind,
                                 const char *name, const char *value)
 {
     struct body_fields *f = cls;
-    bool is_trailer_list = strcasecmp(name, "Trailer") == 0;
+    const struct digest_field *d = find_digest_field(f, name, strlen(name));
 
     if (value == NULL)
         return MHD_YES;
-    if (strcasecmp(name, "Content-Encoding") == 0)
+    if (d != NULL) {
+        f->with_digest = d->name;
+        if (digests_parse(d, value, &f->digests, &f->em) != ERR_OK)
+            f->malformed = d->name;
+    } else if (strcasecmp(name, "Content-Encoding") == 0) {
         read_coding(f, value);
-    for (enum digest_field i = 0; i < DIGEST_FIELDS; i++) {
-        if (is_trailer_list && strcasestr(value, field_names[i]) != NULL)
-            f->announces_digest = true;
-        if (strcasecmp(name, field_names[i]) != 0 ||
-            (i == REPR_DIGEST && !f->has_representation))
-            continue;
-        f->has_digest_field = true;
-        if (digests_parse(value, &f->digests[i], &f->em) != ERR_OK)
-            f->malformed = field_names[i];
+    } else if (strcasecmp(name, "Trailer") == 0) {
+        read_trailer_names(f, value);
     }
     return MHD_YES;
 }
 
-/* False: replied. */
+/* `computable` has a bit for each algorithm that the node can still compute. False: replied. */
 static bool read_fields(struct call *c, enum MHD_ValueKind section,
-                        struct body_fields *f)
+                        unsigned computable, struct body_fields *f)
 {
+    f->is_for_service = c->route->scope == SCOPE_SERVICES_CALL;
     MHD_get_connection_values(c->conn, section, on_field, f);
-    if (f->malformed == NULL)
+    if (f->malformed != NULL) {
+        reply_problem(c, PROBLEM_BAD_REQUEST, "%s is malformed: %s",
+                      f->malformed, f->em.text);
+        return false;
+    }
+    if (f->with_digest == NULL || (f->digests.algorithms & computable) != 0)
         return true;
-    reply_problem(c, PROBLEM_BAD_REQUEST, "%s is malformed: %s", f->malformed,
-                  f->em.text);
+    reply_problem(c, PROBLEM_BAD_REQUEST,
+                  "the node cannot check %s; send Content-Digest with sha-256 "
+                  "or sha-512%s",
+                  f->with_digest,
+                  section == MHD_FOOTER_KIND
+                      ? ", and announce it in the header Trailer"
+                      : "");
+    reply_header(c, "Want-Content-Digest", DIGEST_PREFERENCES);
     return false;
 }
 
@@ -186,12 +213,9 @@ bool body_has_digest(const struct call *c)
 
 static void begin_check(struct call *c, const struct body_fields *f)
 {
-    unsigned algorithms = f->digests[CONTENT_DIGEST].algorithms |
-                          f->digests[REPR_DIGEST].algorithms;
+    unsigned algorithms =
+        f->digests.algorithms | (c->is_chunked ? f->announced : 0);
 
-    if (f->announces_digest && c->is_chunked)
-        algorithms = DIGEST_ALL;
-    c->ignores_digest = f->has_digest_field && algorithms == 0;
     if (algorithms == 0)
         return;
     c->check = calloc(1, sizeof *c->check);
@@ -200,7 +224,7 @@ static void begin_check(struct call *c, const struct body_fields *f)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }
-    memcpy(c->check->expected, f->digests, sizeof c->check->expected);
+    c->check->expected = f->digests;
     c->is_spooled = c->route->body == BODY_STREAM;
 }
 
@@ -216,43 +240,32 @@ void body_digest_add(struct call *c, const void *bytes, size_t len)
         digester_add(&c->check->digester, bytes, len);
 }
 
-/* Returns the field that does not match, or NULL. No byte may be added afterwards. */
-static const char *find_mismatch(struct body_check *check,
-                                 const struct digests expected[DIGEST_FIELDS],
-                                 struct errmsg *em)
+/* No byte may be added afterwards. */
+static const struct digests *finish_digests(struct body_check *check)
 {
     if (check->actual.algorithms == 0)
         digester_finish(&check->digester, &check->actual);
-    for (enum digest_field i = 0; i < DIGEST_FIELDS; i++)
-        if (!digests_match(&expected[i], &check->actual, em))
-            return field_names[i];
-    return NULL;
+    return &check->actual;
 }
 
 bool body_digest_check(struct call *c)
 {
-    struct digests trailers[DIGEST_FIELDS] = {0};
-    struct body_fields f = {.has_representation = true, .digests = trailers};
-    const char *field;
+    struct body_fields trailer = {.has_representation = true};
+    const struct digests *actual;
 
-    if (c->check == NULL || c->check->is_verified)
+    if (c->check == NULL)
+        return !c->is_chunked || read_fields(c, MHD_FOOTER_KIND, 0, &trailer);
+    if (c->check->is_verified)
         return true;
-    if (!read_fields(c, MHD_FOOTER_KIND, &f))
+    actual = finish_digests(c->check);
+    if (!read_fields(c, MHD_FOOTER_KIND, actual->algorithms, &trailer))
         return false;
-    field = find_mismatch(c->check, c->check->expected, &f.em);
-    if (field == NULL)
-        field = find_mismatch(c->check, trailers, &f.em);
-    if (field != NULL)
-        reply_problem(c, PROBLEM_DIGEST_MISMATCH, "%s does not match: %s",
-                      field, f.em.text);
-    c->check->is_verified = field == NULL;
+    c->check->is_verified =
+        digests_match(&c->check->expected, actual, &trailer.em) &&
+        digests_match(&trailer.digests, actual, &trailer.em);
+    if (!c->check->is_verified)
+        reply_problem(c, PROBLEM_DIGEST_MISMATCH, "%s", trailer.em.text);
     return c->check->is_verified;
-}
-
-void body_add_headers(struct call *c)
-{
-    if (c->ignores_digest)
-        reply_header(c, "Want-Content-Digest", DIGEST_PREFERENCES);
 }
 
 /* ---- the spool ------------------------------------------------------------*/
@@ -332,12 +345,10 @@ static bool has_representation(const struct call *c)
 
 bool body_open(struct call *c)
 {
-    struct digests digests[DIGEST_FIELDS] = {0};
-    struct body_fields f = {.has_representation = has_representation(c),
-                            .digests = digests};
+    struct body_fields f = {.has_representation = has_representation(c)};
     bool is_used = f.has_representation && c->route->body != BODY_NONE;
 
-    if (!read_fields(c, MHD_HEADER_KIND, &f))
+    if (!read_fields(c, MHD_HEADER_KIND, DIGEST_ALL, &f))
         return false;
     c->is_sparse = c->route->body != BODY_NONE && f.sparse_codings > 0;
     if (is_used && f.refused_coding != NULL)
@@ -382,7 +393,7 @@ size_t body_take(struct call *c, const char *bytes, size_t len)
     if (c->is_spooled)
         add_to_spool(c, bytes, len);
     else if (c->is_chunked || check->hashed < c->body_len ||
-             find_mismatch(check, check->expected, NULL) == NULL)
+             digests_match(&check->expected, finish_digests(check), NULL))
         taken = deliver(c, bytes, len);
     check->unconsumed -= taken;
     return taken;
@@ -390,9 +401,10 @@ size_t body_take(struct call *c, const char *bytes, size_t len)
 
 bool body_end(struct call *c)
 {
-    if (c->check == NULL || c->check->is_deferred)
+    if (c->check != NULL && c->check->is_deferred)
         return true;
-    return body_digest_check(c) && (c->check->spool == NULL || replay_spool(c));
+    return body_digest_check(c) &&
+           (c->check == NULL || c->check->spool == NULL || replay_spool(c));
 }
 
 void body_clear(struct call *c)

@@ -56,7 +56,4 @@ size_t body_take(struct call *c, const char *bytes, size_t len);
  * the handler may conclude the call. Otherwise the call has a reply, or will be resumed. */
 bool body_end(struct call *c);
 
-/* Add the headers about digests to the reply. */
-void body_add_headers(struct call *c);
-
 void body_clear(struct call *c);

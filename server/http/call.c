@@ -474,7 +474,8 @@ static void reply_options(struct call *c)
             "Content-Type, Range, Last-Event-ID, If-Match, "
             "If-None-Match, Tus-Resumable, Upload-Length, Upload-Offset, "
             "Upload-Metadata, X-HTTP-Method-Override, Content-Digest, "
-            "Repr-Digest, X-Firn-Node, X-Firn-Timeout, X-Firn-Status");
+            "Repr-Digest, Upload-Checksum, X-Firn-Node, X-Firn-Timeout, "
+            "X-Firn-Status");
     }
 }
 
@@ -696,12 +697,11 @@ static bool linger_continues(struct call *c, size_t len)
 
 /* ---- responding -----------------------------------------------------------*/
 
-/* The headers for digests, tus and CORS, which refusals need too. */
+/* The headers for tus and CORS, which refusals need too. */
 static void add_common_headers(struct call *c)
 {
     const struct origin_rules rules = rules_of(c);
 
-    body_add_headers(c);
     if (hooks_of(c)->add_headers != NULL)
         hooks_of(c)->add_headers(c);
     if (call_header(c, "Tus-Resumable") != NULL)

@@ -97,7 +97,6 @@ struct call {
     bool is_sparse; /* the body has the coding of formats/sparse_stream.h */
     bool decodes_sparse;      /* set by a handler that accepts this coding */
     struct body_check *check; /* NULL: the request has no digest */
-    bool ignores_digest;      /* the request has only unknown algorithms */
     /* `take` runs only after the digest is checked. A handler may clear this flag if it keeps
      * the promise of BODY_UPLOAD for this request. */
     bool is_spooled;

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/base64.h"
+#include "base/hex.h"
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -12,13 +13,70 @@
 #define TEXT_SIZE (BASE64_SIZE(DIGEST_MAX_BYTES) + 2) /* with padding */
 
 static const struct {
-    const char *name;
+    const char *name, *other_name;
     gnutls_digest_algorithm_t id;
     size_t len;
 } known[DIGEST_ALGORITHMS] = {
-    [DIGEST_SHA256] = {"sha-256", GNUTLS_DIG_SHA256, 32},
-    [DIGEST_SHA512] = {"sha-512", GNUTLS_DIG_SHA512, 64},
+    [DIGEST_SHA256] = {"sha-256", "sha256", GNUTLS_DIG_SHA256, 32},
+    [DIGEST_SHA512] = {"sha-512", "sha512", GNUTLS_DIG_SHA512, 64},
+    [DIGEST_SHA1] = {"sha", "sha1", GNUTLS_DIG_SHA1, 20},
+    [DIGEST_MD5] = {"md5", "md5", GNUTLS_DIG_MD5, 16},
 };
+
+/* A field with an unknown algorithm is listed so that a request with no other one is refused. */
+static const struct digest_field fields[] = {
+    {"Content-Digest", DIGEST_DICTIONARY, NULL, false},
+    {"Repr-Digest", DIGEST_DICTIONARY, NULL, true},
+    {"Digest", DIGEST_LIST, NULL, true},
+    {"Upload-Checksum", DIGEST_NAMED, NULL, false},
+    {"Content-MD5", DIGEST_BASE64, "md5", false},
+    {"X-Amz-Checksum-Sha256", DIGEST_BASE64, "sha256", false},
+    {"X-Amz-Checksum-Sha1", DIGEST_BASE64, "sha1", false},
+    {"X-Amz-Checksum-Crc32", DIGEST_BASE64, "crc32", false},
+    {"X-Amz-Checksum-Crc32c", DIGEST_BASE64, "crc32c", false},
+    {"X-Amz-Checksum-Crc64nvme", DIGEST_BASE64, "crc64nvme", false},
+    {"X-Checksum-Sha256", DIGEST_HEX, "sha256", false},
+    {"X-Checksum-Sha512", DIGEST_HEX, "sha512", false},
+    {"X-Checksum-Sha1", DIGEST_HEX, "sha1", false},
+    {"X-Checksum-Md5", DIGEST_HEX, "md5", false},
+};
+
+/* ---- names ----------------------------------------------------------------*/
+
+static bool is_named(const char *text, size_t len, const char *name)
+{
+    return strncasecmp(text, name, len) == 0 && name[len] == '\0';
+}
+
+/* DIGEST_ALGORITHMS: unknown. */
+static enum digest_algorithm find_algorithm(const char *text, size_t len)
+{
+    enum digest_algorithm a = 0;
+
+    while (a < DIGEST_ALGORITHMS && !is_named(text, len, known[a].name) &&
+           !is_named(text, len, known[a].other_name))
+        a++;
+    return a;
+}
+
+const struct digest_field *digest_field_find(const char *name, size_t len)
+{
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        if (is_named(name, len, fields[i].name))
+            return &fields[i];
+    return NULL;
+}
+
+unsigned digest_field_algorithms(const struct digest_field *f)
+{
+    if (f->algorithm != NULL)
+        return 1u << find_algorithm(f->algorithm, strlen(f->algorithm)) &
+               DIGEST_ALL;
+    /* Each algorithm slows the upload, and RFC 9530 deprecates the others. */
+    return f->syntax == DIGEST_DICTIONARY
+               ? 1u << DIGEST_SHA256 | 1u << DIGEST_SHA512
+               : DIGEST_ALL;
+}
 
 /* ---- parsing --------------------------------------------------------------*/
 
@@ -45,71 +103,110 @@ static const char *skip_parameters(const char *at)
     return at;
 }
 
-static enum err decode_digest(enum digest_algorithm a, const char *text,
-                              size_t len, struct digests *out,
-                              struct errmsg *em)
+static bool decode_digest(const char *text, size_t len, bool is_hex,
+                          size_t size, uint8_t out[static TEXT_SIZE])
+{
+    size_t decoded;
+
+    if (is_hex)
+        return len == 2 * size && hex_parse(text, len, out) == ERR_OK;
+    return len < TEXT_SIZE &&
+           base64_parse(text, len, out, &decoded) == ERR_OK && decoded == size;
+}
+
+static enum err add_digest(enum digest_algorithm a, const char *text,
+                           size_t len, bool is_hex, struct digests *out,
+                           struct errmsg *em)
 {
     uint8_t bytes[TEXT_SIZE];
-    size_t bytes_len;
 
-    if (len >= TEXT_SIZE ||
-        base64_parse(text, len, bytes, &bytes_len) != ERR_OK ||
-        bytes_len != known[a].len) {
-        err_set(em, "a %s digest must be %zu bytes in base64, not in hex",
-                known[a].name, known[a].len);
+    if (a == DIGEST_ALGORITHMS)
+        return ERR_OK;
+    if (!decode_digest(text, len, is_hex, known[a].len, bytes)) {
+        err_set(em, "a digest with %s must be %zu bytes in %s", known[a].name,
+                known[a].len,
+                is_hex ? "hex, not in base64" : "base64, not in hex");
         return ERR_PARSE;
     }
-    memcpy(out->at[a], bytes, bytes_len);
+    if ((out->algorithms & 1u << a) != 0 &&
+        memcmp(out->at[a], bytes, known[a].len) != 0)
+        out->conflicts |= 1u << a;
+    memcpy(out->at[a], bytes, known[a].len);
     out->algorithms |= 1u << a;
     return ERR_OK;
 }
 
-static enum err reject_syntax(struct errmsg *em)
+/* The text before and after the digest in a member of a list. */
+static const struct {
+    const char *before, *after;
+} marks[] = {
+    [DIGEST_DICTIONARY] = {"=:", ":"},
+    [DIGEST_LIST] = {"=", ""},
+    [DIGEST_NAMED] = {" ", ""},
+};
+
+static enum err reject_syntax(enum digest_syntax s, struct errmsg *em)
 {
-    err_set(em, "the value must be a list such as sha-256=:BASE64:");
+    err_set(em, "the value must have the form sha-256%sBASE64%s",
+            marks[s].before, marks[s].after);
     return ERR_PARSE;
 }
 
-/* Read "KEY=:BASE64:" with its parameters, and advance `*at`. */
-static enum err parse_member(const char **at, struct digests *out,
-                             struct errmsg *em)
+static bool skip_mark(const char **at, const char *mark)
 {
-    const char *key = *at, *value;
-    size_t len = key_len(key), value_len;
-
-    if (len == 0 || strncmp(key + len, "=:", 2) != 0)
-        return reject_syntax(em);
-    value = key + len + 2;
-    value_len = strspn(value, LOWER UPPER DIGITS "+/=");
-    if (value[value_len] != ':')
-        return reject_syntax(em);
-    *at = skip_parameters(value + value_len + 1);
-    for (enum digest_algorithm a = 0; a < DIGEST_ALGORITHMS; a++)
-        if (strlen(known[a].name) == len &&
-            strncasecmp(key, known[a].name, len) == 0)
-            return decode_digest(a, value, value_len, out, em);
-    return ERR_OK;
+    if (strncmp(*at, mark, strlen(mark)) != 0)
+        return false;
+    *at += strlen(mark);
+    return true;
 }
 
-enum err digests_parse(const char *text, struct digests *out, struct errmsg *em)
+/* Read an algorithm and its digest with their parameters, and advance `*at`. */
+static enum err parse_member(enum digest_syntax s, const char **at,
+                             struct digests *out, struct errmsg *em)
 {
-    const char *at = text + strspn(text, " \t");
+    size_t len = key_len(*at);
+    enum digest_algorithm a = find_algorithm(*at, len);
+    const char *value;
 
-    while (*at != '\0') {
-        enum err e = parse_member(&at, out, em);
+    *at += len;
+    if (len == 0 || !skip_mark(at, marks[s].before))
+        return reject_syntax(s, em);
+    value = *at;
+    len = strspn(value, LOWER UPPER DIGITS "+/=");
+    *at += len;
+    if (!skip_mark(at, marks[s].after))
+        return reject_syntax(s, em);
+    *at = skip_parameters(*at);
+    return add_digest(a, value, len, false, out, em);
+}
 
-        if (e != ERR_OK)
-            return e;
+static enum err parse_list(enum digest_syntax s, const char *at,
+                           struct digests *out, struct errmsg *em)
+{
+    for (;;) {
+        enum err e = parse_member(s, &at, out, em);
+
         at += strspn(at, " \t");
-        if (*at == '\0')
-            break;
-        if (*at != ',')
-            return reject_syntax(em);
-        at += 1 + strspn(at + 1, " \t");
-        if (*at == '\0')
-            return reject_syntax(em);
+        if (e != ERR_OK || *at == '\0')
+            return e;
+        if (!skip_mark(&at, ","))
+            return reject_syntax(s, em);
+        at += strspn(at, " \t");
     }
-    return ERR_OK;
+}
+
+enum err digests_parse(const struct digest_field *f, const char *text,
+                       struct digests *out, struct errmsg *em)
+{
+    size_t len;
+
+    text += strspn(text, " \t");
+    if (f->algorithm == NULL)
+        return parse_list(f->syntax, text, out, em);
+    for (len = strlen(text); len > 0 && strchr(" \t", text[len - 1]) != NULL;)
+        len--;
+    return add_digest(find_algorithm(f->algorithm, strlen(f->algorithm)), text,
+                      len, f->syntax == DIGEST_HEX, out, em);
 }
 
 /* RFC 8941 uses the standard alphabet, with padding. */
@@ -128,15 +225,17 @@ static void format_digest(const uint8_t *bytes, size_t len,
 bool digests_match(const struct digests *expected, const struct digests *actual,
                    struct errmsg *em)
 {
-    char text[TEXT_SIZE];
+    char text[TEXT_SIZE], hex[2 * DIGEST_MAX_BYTES + 1];
 
     for (enum digest_algorithm a = 0; a < DIGEST_ALGORITHMS; a++) {
         if ((expected->algorithms & actual->algorithms & 1u << a) == 0 ||
-            memcmp(expected->at[a], actual->at[a], known[a].len) == 0)
+            ((expected->conflicts & 1u << a) == 0 &&
+             memcmp(expected->at[a], actual->at[a], known[a].len) == 0))
             continue;
         format_digest(actual->at[a], known[a].len, text);
-        err_set(em, "the received bytes have the digest %s=:%s:", known[a].name,
-                text);
+        hex_format(actual->at[a], known[a].len, hex);
+        err_set(em, "the received bytes have the digest %s=:%s: (hex %s)",
+                known[a].name, text, hex);
         return false;
     }
     return true;

@@ -232,14 +232,34 @@ test('a cluster', async (t) => {
     const right = digestOf('body');
     const { json } = await fails('digest_mismatch', ...put({ 'repr-digest': WRONG, 'content-digest': right }));
     assert.ok(json.detail.includes(right), json.detail);
-    await fails('digest_mismatch', ...put({ 'content-digest': ['md5=:AAAA:', WRONG] }));
+    await fails('digest_mismatch', ...put({ 'content-digest': ['crc32c=:AAAA:', WRONG] }));
     for (const value of ['sha-256=abc', `${right},`, `sha-256=:${createHash('sha256').digest('hex')}:`]) {
       await fails('bad_request', ...put({ 'content-digest': value }));
     }
     await succeeds(...put({ 'transfer-encoding': 'chunked', trailer: 'Content-Digest' }, { 'content-digest': right }));
-    const { hash } = (await succeeds(...put({ 'content-digest': `md5=:AAAA:;p="a,b", ${right}` }))).json;
-    assert.match((await succeeds(...put({ 'content-digest': 'md5=:AAAA:' }))).headers['want-content-digest'], /sha-256/);
+    const { hash } = (await succeeds(...put({ 'content-digest': `crc32c=:AAAA:;p="a,b", ${right}` }))).json;
     await fails('digest_mismatch', a, 'PUT', `/blobs/${hash}`, 'body', { expect: '100-continue', 'content-digest': WRONG });
+  });
+
+  await t.test('the checksums of other stores are checked, and one that cannot be checked is refused', async () => {
+    const put = (headers, trailers) => [a, 'PUT', '/blobs?tag=summed', 'summed', headers, trailers];
+    const chunked = { 'transfer-encoding': 'chunked' };
+    const fieldsOf = (bytes) => {
+      const sum = (algorithm, encoding = 'base64') => createHash(algorithm).update(bytes).digest(encoding);
+      return [['content-md5', sum('md5')], ['content-digest', `md5=:${sum('md5')}:`], ['content-digest', `sha256=:${sum('sha256')}:`],
+        ['digest', `UNIXsum=30637, SHA=${sum('sha1')}`], ['upload-checksum', `sha1 ${sum('sha1')}`],
+        ['x-amz-checksum-sha256', sum('sha256')], ['x-checksum-sha256', sum('sha256', 'hex')], ['x-checksum-md5', sum('md5', 'hex')]];
+    };
+    for (const [name, value] of fieldsOf('other bytes')) await fails('digest_mismatch', ...put({ [name]: value }));
+    const [[, md5]] = fieldsOf('other bytes');
+    await fails('digest_mismatch', ...put({ ...chunked, trailer: 'X-Other, Content-MD5' }, { 'content-md5': md5 }));
+    for (const fields of [[{ 'content-digest': 'crc32c=:AAAA:' }], [{ 'x-amz-checksum-crc32': 'AAAAAA==' }],
+      [chunked, { 'content-digest': WRONG }], [{ ...chunked, trailer: 'Content-Digest' }, { 'content-digest': `md5=:${md5}:` }]])
+      assert.match((await fails('bad_request', ...put(...fields))).headers['want-content-digest'], /sha-256/);
+    assert.match((await fails('bad_request', ...put({ 'x-checksum-md5': md5 }))).json.detail, /in hex/);
+    await fails('bad_request', ...put({ 'x-checksum-sha256': '' })); // an unset variable of a script
+    assert.equal(await exists(a, '/tags/summed'), false);
+    for (const [name, value] of fieldsOf('summed')) await succeeds(...put({ [name]: value, 'x-amz-checksum-crc32': 'AAAAAA==' }));
   });
 });
 
