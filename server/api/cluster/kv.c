@@ -425,7 +425,10 @@ void handle_kv_renew(struct call *c)
 
 json_t *json_key_value(struct slice value)
 {
-    json_t *v = json_stringn((const char *)value.ptr, value.len);
+    /* Many parsers of JSON refuse the escape of a zero byte. */
+    bool has_zero = value.len > 0 && memchr(value.ptr, 0, value.len) != NULL;
+    json_t *v =
+        has_zero ? NULL : json_stringn((const char *)value.ptr, value.len);
     char *b64;
 
     if (v != NULL)

@@ -18,8 +18,8 @@
     " are reserved for shared settings, image channels and configurations; "   \
     "see `firn config`"
 
-/* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8. NULL: out of
- * memory. */
+/* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8 or contain a zero byte.
+ * NULL: out of memory. */
 json_t *json_key_value(struct slice value);
 
 /* Copy a key or prefix into `out`, which has KV_KEY_MAX + 1 bytes. NULL counts as empty.

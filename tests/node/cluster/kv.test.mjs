@@ -53,6 +53,8 @@ test('text and binary values are returned unchanged', async (t) => {
   assert.deepEqual(answer.body, bytes);
   const [item] = (await a.api('GET', '/cluster/kv?prefix=bytes')).items;
   assert.deepEqual([item.value, item.value_b64], [null, 'AP8KDQ']);
+  await put(a, 'bytes', Buffer.from('valid\0UTF-8'));
+  assert.equal(JSON.parse(await a.output(['kv', 'ls', '--json', 'bytes'])).value_b64, 'dmFsaWQAVVRGLTg');
 
   assert.equal((await put(a, 'x'.repeat(513), 'x')).status, 400);
   assert.equal((await put(a, 'a\x01b', 'x')).status, 400);
