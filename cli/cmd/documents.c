@@ -588,9 +588,7 @@ static enum err cmd_docs_new(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* Wait for the entries, so that the next line of a script finds them. Offline
- * nodes are not an error, because syncing continues in the background. A refusal
- * is one, because waiting does not end it. */
+/* Wait for the entries, so that the next line of a script finds them. */
 static enum err wait_for_entries(struct cli *c, const char *id,
                                  struct errmsg *em)
 {
@@ -610,9 +608,14 @@ static enum err wait_for_entries(struct cli *c, const char *id,
                 why.text);
         return e;
     }
+    if (e == ERR_CANCELLED)
+        return e;
     why.text[strcspn(why.text, "\n")] = '\0';
-    cli_note(c, "joined, but no entries have arrived yet: %s", why.text);
-    return ERR_OK;
+    err_set(em,
+            "The document is joined, but its entries have not arrived: %s\n"
+            "The node keeps trying. To join without waiting, pass --detach.",
+            why.text);
+    return ERR_TIMEOUT;
 }
 
 static void note_relays(const struct cli *c, const char *ticket)
@@ -1114,26 +1117,19 @@ static enum err cmd_docs_get(struct cli *c, const struct opts *o,
 
 /* ---- an empty prefix ---- */
 
-/* This is not a note, because --quiet and --json must not hide it. */
-void doc_warn_empty_prefix(const char *doc)
+enum err doc_refuse_empty_prefix(struct errmsg *em)
 {
-    fputs("Warning: an empty prefix deletes all keys of ", stderr);
-    term_put(stderr, doc);
-    fputs(" on all nodes.\n", stderr);
+    err_set(em, "An empty prefix deletes all keys. Add --all to confirm this.");
+    return ERR_INVALID;
 }
 
-/* An unset shell variable yields an empty prefix. A script can also intend to empty the document,
- * so only a terminal is asked. */
-static enum err confirm_prefix(const struct opts *o, const char *key,
-                               struct errmsg *em)
+/* An unset shell variable yields an empty prefix. */
+static enum err check_prefix(const struct opts *o, const char *key,
+                             struct errmsg *em)
 {
-    if (!opts_has(o, "prefix") || *key != '\0')
-        return ERR_OK;
-    doc_warn_empty_prefix(opts_arg(o, 0));
-    if (!term_is_tty(stdin) || !term_is_tty(stderr) || confirm_ask("Continue?"))
-        return ERR_OK;
-    err_set(em, "Nothing was changed.");
-    return ERR_CANCELLED;
+    return opts_has(o, "prefix") && *key == '\0' && !opts_has(o, "all")
+               ? doc_refuse_empty_prefix(em)
+               : ERR_OK;
 }
 
 /* ---- firn docs set ---- */
@@ -1197,7 +1193,7 @@ static enum err cmd_docs_set(struct cli *c, const struct opts *o,
 {
     path_auto_t p = {0};
     struct buf key;
-    enum err e = confirm_prefix(o, opts_arg(o, 1), em);
+    enum err e = check_prefix(o, opts_arg(o, 1), em);
 
     if (e != ERR_OK)
         return e;
@@ -1276,7 +1272,7 @@ static enum err cmd_docs_rm(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     for (size_t i = 1; i < opts_args(o); i++) {
-        enum err e = confirm_prefix(o, opts_arg(o, i), em);
+        enum err e = check_prefix(o, opts_arg(o, i), em);
 
         if (e != ERR_OK)
             return e;
@@ -1363,6 +1359,8 @@ static enum err cmd_docs_watch(struct cli *c, const struct opts *o,
 #define PREFIX                                                                 \
     "prefix", 0, NULL, OPT_NOTHING,                                            \
         "also delete longer keys that begin with the key"
+#define ALL                                                                    \
+    "all", 0, NULL, OPT_NOTHING, "allow an empty prefix, which matches all keys"
 #define AUTHOR "author", 'a', "ID", OPT_NOTHING
 
 static const struct opt ls_options[] = {
@@ -1372,10 +1370,7 @@ static const struct opt ls_options[] = {
 };
 
 static const struct opt set_options[] = {
-    {PREFIX},
-    {AUTHOR, "write as this author"},
-    {ESCAPED},
-    {0},
+    {PREFIX}, {ALL}, {AUTHOR, "write as this author"}, {ESCAPED}, {0},
 };
 
 static const struct opt get_options[] = {
@@ -1390,6 +1385,7 @@ static const struct opt get_options[] = {
 
 static const struct opt rm_options[] = {
     {PREFIX},
+    {ALL},
     {"forget", 0, NULL, OPT_NOTHING,
      "remove the entire document from this node"},
     {AUTHOR, "write as this author"},
@@ -1439,6 +1435,7 @@ static const struct opt export_options[] = {
 
 static const struct opt import_options[] = {
     {PREFIX},
+    {ALL},
     {AUTHOR, "write as this author"},
     {0},
 };
@@ -1495,9 +1492,7 @@ static const struct cmd docs_subcommands[] = {
          "The new value always replaces the current one, even if the current\n"
          "value was written by a node whose clock is ahead.\n"
          "\n"
-         "Other keys do not change, unless --prefix is given. With an empty\n"
-         "KEY, --prefix deletes all other keys; on a terminal, the command\n"
-         "asks first.",
+         "Other keys do not change, unless --prefix is given.",
      .options = set_options,
      .min_args = 2,
      .max_args = 3,
@@ -1522,11 +1517,7 @@ static const struct cmd docs_subcommands[] = {
      .help =
          "Delete each KEY on all nodes. With --prefix, also delete the longer\n"
          "keys that begin with KEY, whichever node wrote them. A key that has\n"
-         "not reached this node yet remains.\n"
-         "\n"
-         "With an empty KEY, --prefix deletes all keys. The command warns "
-         "about\n"
-         "that. On a terminal, it also asks first.",
+         "not reached this node yet remains.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -1583,7 +1574,8 @@ static const struct cmd docs_subcommands[] = {
      .help =
          "Join a document with a ticket from Firn or iroh, wait for its\n"
          "entries, and print its id and name. If no node with the document is\n"
-         "online, the entries arrive later automatically. The command\n"
+         "online, the exit code is 6, and the entries arrive later. The "
+         "command\n"
          "fails if the share has expired or was revoked. If TICKET is \"-\",\n"
          "the ticket is read from standard input.",
      .options = join_options,

@@ -45,8 +45,8 @@ ERR_RESULT enum err doc_key_text(struct slice key, struct buf *out);
 /* Print the escaped key of `v`, or "?" if it has none. */
 void doc_key_put(FILE *f, const json_t *v);
 
-/* Warn that an empty prefix deletes all keys of `doc`, even with --quiet. */
-void doc_warn_empty_prefix(const char *doc);
+/* Explain that an empty prefix needs --all. Returns ERR_INVALID. */
+ERR_RESULT enum err doc_refuse_empty_prefix(struct errmsg *em);
 
 /* ---- streaming a value ---- */
 

@@ -753,8 +753,8 @@ enum err cmd_docs_export(struct cli *c, const struct opts *o, struct errmsg *em)
 struct import_job {
     struct cli *c;
     const char *doc, *author;
-    bool is_prefix;  /* --prefix */
-    bool has_warned; /* about an empty prefix */
+    bool is_prefix;      /* --prefix */
+    bool may_delete_all; /* --all */
     struct infile in;
     struct json_lines forms; /* converts the input to lines */
     uint8_t raw[16 * 1024];
@@ -831,13 +831,10 @@ static enum err add_line(struct import_job *l)
                                     is_prefix ? ",\"prefix\":true" : "");
 }
 
-static void check_prefix(struct import_job *l)
+static bool has_empty_prefix(const struct import_job *l)
 {
-    if (l->has_warned || l->line.is_empty || l->line.key.len > 0 ||
-        !(l->is_prefix || l->line.is_prefix))
-        return;
-    doc_warn_empty_prefix(l->doc);
-    l->has_warned = true;
+    return !l->line.is_empty && l->line.key.len == 0 &&
+           (l->is_prefix || l->line.is_prefix);
 }
 
 /* Append the next line to `text`. A long line stays in `line` instead. */
@@ -850,9 +847,9 @@ static enum err next_line(struct import_job *l)
         l->is_over = true;
         return ERR_OK;
     }
-    if (e == ERR_OK)
-        check_prefix(l);
-    if (e == ERR_PARSE)
+    if (e == ERR_OK && has_empty_prefix(l) && !l->may_delete_all)
+        e = doc_refuse_empty_prefix(&em);
+    if (e == ERR_PARSE || e == ERR_INVALID)
         report_line(l, l->lines.number, e, &em);
     else if (e != ERR_OK)
         return e;
@@ -1092,7 +1089,8 @@ enum err cmd_docs_import(struct cli *c, const struct opts *o, struct errmsg *em)
     struct import_job l = {.c = c,
                            .doc = opts_arg(o, 0),
                            .author = opts_value(o, "author"),
-                           .is_prefix = opts_has(o, "prefix")};
+                           .is_prefix = opts_has(o, "prefix"),
+                           .may_delete_all = opts_has(o, "all")};
     enum err e = import(&l, from != NULL ? from : "-", em);
 
     if (e == ERR_OK)

@@ -160,15 +160,25 @@ static enum err send_changes(struct cli *c, const char *label, json_t *values,
 
 /* Each node combines the values with its own settings, so a conflict appears only after the
  * write. The check covers only the node that responds. */
-static void note_trouble(struct cli *c)
+static enum err check_applied(struct cli *c, json_t *values, struct errmsg *em)
 {
     json_auto_t *v = api_hint(c, "/api/v1/config");
+    const char *trouble = api_str(v, "trouble"), *name;
+    json_t *value;
 
-    if (*api_str(v, "trouble") != '\0')
-        cli_note(c,
-                 "warning: the change is stored, but this node cannot apply "
-                 "every shared setting: %s",
-                 api_str(v, "trouble"));
+    json_object_foreach(values, name, value)
+    {
+        if (strstr(trouble, name) == NULL)
+            continue;
+        err_set(em,
+                "The change is stored, but this node cannot apply it: %s\n"
+                "Set the other setting too, or undo the change.",
+                trouble);
+        return ERR_CONFLICT;
+    }
+    if (*trouble != '\0')
+        cli_warn("This node cannot apply another shared setting: %s", trouble);
+    return ERR_OK;
 }
 
 /* The values are keys of the cluster, which neither a consumer nor a forwarded request may write.
@@ -239,11 +249,13 @@ static enum err change_settings(struct cli *c, const struct opts *o,
                     is_removed ? "the name of a setting" : "NAME=VALUE");
             e = ERR_INVALID;
         }
+    if (e == ERR_OK && opts_nth(o, "label", 1) != NULL) {
+        err_set(em, "A value has only one --label. Repeat the command for each "
+                    "label.");
+        e = ERR_INVALID;
+    }
     if (e == ERR_OK)
         e = read_label(c, o, &label, em);
-    if (e == ERR_OK && opts_nth(o, "label", 1) != NULL)
-        cli_note(c, "warning: only the last --label applies: %s",
-                 opts_value(o, "label"));
     if (e == ERR_OK && is_removed && opts_has(o, "label"))
         warn_of_absent(c, opts_value(o, "label"), values);
     if (e == ERR_OK)
@@ -256,7 +268,7 @@ static enum err change_settings(struct cli *c, const struct opts *o,
     if (e == ERR_OK && !is_removed && opts_has(o, "label"))
         labels_warn_unmatched_one(c, opts_value(o, "label"));
     if (e == ERR_OK)
-        note_trouble(c);
+        e = check_applied(c, values, em);
     return cli_result(e, em, "config %s", is_removed ? "rm" : "set");
 }
 

@@ -316,11 +316,13 @@ static const struct cmd token_subcommands[] = {
     {.name = "token ls",
      .synopsis = "",
      .summary = "list tokens",
-     .help = "List the tokens with their name, expiry, latest use and scopes.\n"
-             "\n"
-             "With --cluster, the list has the tokens and invitations of all\n"
-             "nodes, with their ids, creators and latest use on any node. A\n"
-             "warning names the nodes that did not respond.",
+     .help =
+         "List the tokens with their name, expiry, latest use and scopes.\n"
+         "\n"
+         "With --cluster, the list has the tokens and invitations of all\n"
+         "nodes, with their ids, creators and latest use on any node. The\n"
+         "command names the nodes that did not respond, and exits with 1 if\n"
+         "one of them is a full, permanent member.",
      .options = cluster_options,
      .exec = cmd_token_ls},
     {.name = "token renew",

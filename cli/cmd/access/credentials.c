@@ -75,8 +75,7 @@ static void put_row(struct table *t, const json_t *item)
         login_put_rights(t, item);
 }
 
-enum err cmd_token_ls_cluster(struct cli *c, const struct opts *o,
-                              struct errmsg *em)
+static enum err print_list(const struct cli *c, const json_t *list)
 {
     static const struct table_column columns[] = {{"ID"},
                                                   {"NAME"},
@@ -85,15 +84,10 @@ enum err cmd_token_ls_cluster(struct cli *c, const struct opts *o,
                                                   {"LAST USED"},
                                                   {"EXPIRES"},
                                                   {"SCOPES", .spare = 1}};
-    json_auto_t *list = NULL;
     table_auto_t t = {0};
     const json_t *item;
     size_t i;
-    enum err e = get_with_login(c, &list, em);
 
-    if (e != ERR_OK)
-        return e;
-    warn_missing(list);
     if (c->json)
         return cli_print_items(json_object_get(list, "items"));
     table_init(&t, columns, 7, term_is_tty(stdout), stdout);
@@ -102,6 +96,24 @@ enum err cmd_token_ls_cluster(struct cli *c, const struct opts *o,
         put_row(&t, item);
     }
     return table_print(&t);
+}
+
+enum err cmd_token_ls_cluster(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    json_auto_t *list = NULL;
+    enum err e = get_with_login(c, &list, em);
+
+    if (e == ERR_OK)
+        e = print_list(c, list);
+    if (e != ERR_OK)
+        return e;
+    if (api_flag(list, "complete")) {
+        warn_missing(list);
+        return ERR_OK;
+    }
+    err_set(em, "%s", api_str(list, "warning"));
+    return ERR_REFUSED;
 }
 
 static bool is_named(const json_t *item, const char *word)

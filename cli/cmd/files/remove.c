@@ -9,7 +9,7 @@
 #include "cli/util/table.h"
 
 #define NAME_SIZE 256 /* bytes of a file name */
-#define COMMAND_SIZE (2 * NAME_SIZE)
+#define ADVICE_SIZE (3 * NAME_SIZE)
 
 /* The search for the folder that contains a file. */
 struct folder_search {
@@ -118,28 +118,29 @@ static json_t *hint_shares(struct cli *c, const char *hash)
     return api_hint(c, path_text(&p));
 }
 
-static void format_revocation(const json_t *share,
-                              char out[static COMMAND_SIZE])
+/* The name is not a comment after the command, because zsh would run what follows a "#". */
+static void describe_share(const json_t *share, const char *removed,
+                           char out[static ADVICE_SIZE])
 {
-    char line[COMMAND_SIZE];
+    char name[NAME_SIZE], id[FILE_HASH_DIGITS + 1];
 
-    snprintf(line, sizeof line, "firn shares --revoke %.*s    # %s %s",
-             FILE_HASH_DIGITS, api_str(share, "id"), api_str(share, "kind"),
-             api_str(share, "name"));
-    term_clean(line, out, COMMAND_SIZE);
+    term_clean(api_str(share, "name"), name, sizeof name);
+    term_clean(api_str(share, "id"), id, sizeof id);
+    snprintf(out, ADVICE_SIZE,
+             "A ticket still delivers the content of %s, as the %s \"%s\". To "
+             "end that, run:\n  firn shares --revoke %s",
+             removed, api_str(share, "kind"), name, id);
 }
 
 static void note_shares(struct cli *c, const char *hash)
 {
     json_auto_t *response = hint_shares(c, hash);
     const json_t *shares = json_object_get(response, "items");
-    char command[COMMAND_SIZE];
+    char advice[ADVICE_SIZE];
 
-    if (json_array_size(shares) > 0)
-        cli_note(c, "A ticket still delivers this content. To end that, run:");
     for (size_t i = 0; i < json_array_size(shares); i++) {
-        format_revocation(json_array_get(shares, i), command);
-        cli_note(c, "  %s", command);
+        describe_share(json_array_get(shares, i), "the file", advice);
+        cli_note(c, "%s", advice);
     }
 }
 
@@ -154,7 +155,7 @@ static void warn_about_shares(struct cli *c, const char *hash, const char *name)
 {
     json_auto_t *response = hint_shares(c, hash);
     const json_t *shares = json_object_get(response, "items");
-    char clean[NAME_SIZE], command[COMMAND_SIZE];
+    char clean[NAME_SIZE], advice[ADVICE_SIZE];
 
     term_clean(name, clean, sizeof clean);
     /* An open node needs no shares, so it does not know its tickets. */
@@ -164,10 +165,8 @@ static void warn_about_shares(struct cli *c, const char *hash, const char *name)
                  "`firn ls --why %.10s` shows what keeps it.",
                  clean, hash);
     for (size_t i = 0; i < json_array_size(shares); i++) {
-        format_revocation(json_array_get(shares, i), command);
-        cli_warn(
-            "A ticket still delivers the content of %s. To end that, run:\n%s",
-            clean, command);
+        describe_share(json_array_get(shares, i), clean, advice);
+        cli_warn("%s", advice);
     }
 }
 

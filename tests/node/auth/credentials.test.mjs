@@ -80,7 +80,7 @@ test('the tokens and invitations of a cluster', async (t) => {
     await a.fails(['token', 'rm', '--cluster', 'kept'], code.failed, /both the token kept on b .* on host/);
     await a.fails(['token', 'rm', '--cluster', (await list()).at(-1).id], code.failed, /Only host can/);
     assert.ok(await accepts(host, made.onHost));
-    assert.match((await host.succeed(['token', 'ls', '--cluster'])).err, /not included .*on a full member/);
+    assert.match((await host.fails(['token', 'ls', '--cluster'], code.failed, /not included .*on a full member/)).out, /\tkept\t/);
     await host.succeed(['token', 'rm', '--cluster', 'kept']);
   });
 

@@ -128,7 +128,7 @@ test('removing one reference', async (t) => {
     await addFolder('send', 'outbox', secret, 'a letter');
     await node.succeed(['docs', 'set', 'team', 'password', secret]);
     await node.succeed(['docs', 'share', 'team']);
-    const commands = (await node.succeed(['rm', '--force', 'copy2'])).err.match(/shares --revoke \w+/g);
+    const commands = (await node.succeed(['rm', '--force', 'copy2'])).err.match(/shares --revoke .*/g);
     assert.equal(commands.length, 3);
     for (const command of commands) await node.succeed(command.split(' '));
     assert.deepEqual((await node.api('GET', '/shares')).items.map(({ name }) => name), ['unrelated']);

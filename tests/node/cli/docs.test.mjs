@@ -116,9 +116,9 @@ test('an empty variable does not cost a document', async (t) => {
   assert.equal(docs.length, 0);
 });
 
-test('an empty prefix warns a script, and asks on a terminal', async (t) => {
+test('an empty prefix needs --all', async (t) => {
   const real = await Firnd.start(t);
-  const warning = /^Warning: an empty prefix deletes all keys of notes on all nodes\./;
+  const refusal = /An empty prefix deletes all keys\. Add --all/;
   const keys = async () => (await real.api('GET', '/docs/notes/entries')).items.map(({ key }) => key);
   const fill = () => real.succeed(['docs', 'import', 'notes'], { input: '{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n' });
   await real.succeed(['docs', 'new', 'notes']);
@@ -126,14 +126,9 @@ test('an empty prefix warns a script, and asks on a terminal', async (t) => {
   for (const [words, left] of [[['rm', 'notes', 'a', ''], []], [['set', 'notes', '', 'x'], ['']]]) {
     const args = ['docs', ...words, '--prefix', '-q'];
     await fill();
-    const refused = await real.terminal(args, { input: 'n\n' });
-    assert.equal(refused.code, code.cancelled);
-    assert.match(refused.screen, /all keys of notes[^]*\[y\/N\]/);
+    await real.fails(args, code.usage, refusal);
     assert.deepEqual(await keys(), ['a', 'b']);
-    assert.equal((await real.terminal(args, { input: 'y\n' })).code, code.ok);
-    assert.deepEqual(await keys(), left);
-    await fill();
-    assert.match((await real.succeed(args)).err, warning);
+    assert.equal((await real.succeed([...args, '--all'])).err, '');
     assert.deepEqual(await keys(), left);
   }
 
@@ -145,8 +140,10 @@ test('an empty prefix warns a script, and asks on a terminal', async (t) => {
   assert.equal(await importLine({ key: '', value: 'x' }), '');
   assert.equal(await importLine({ key: 'c', value: 'x' }, '--prefix'), '');
   assert.deepEqual(await keys(), ['', 'b', 'c']);
-  assert.match(await importLine({ key: '', value: 'x' }, '--prefix'), warning);
-  assert.match(await importLine({ key: '', delete: true, prefix: true }), warning);
+  for (const [line, ...flags] of [[{ key: '', value: 'x' }, '--prefix'], [{ key: '', delete: true, prefix: true }]])
+    await real.fails(['docs', 'import', 'notes', ...flags], code.usage, refusal, { input: JSON.stringify(line) });
+  assert.deepEqual(await keys(), ['', 'b', 'c']);
+  assert.equal(await importLine({ key: '', delete: true, prefix: true }, '--all'), '');
   assert.deepEqual(await keys(), []);
 });
 

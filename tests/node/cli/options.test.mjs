@@ -235,6 +235,7 @@ test('docs join and docs get handle an offline source', async (t) => {
   await Promise.all([
     node.fails(['docs', 'get', 'notes', 'large', '--timeout', '1'], code.timeout, /--timeout/),
     node.fails(['docs', 'export', 'notes', '--timeout', '1'], code.timeout, /large/),
+    node.fails(['docs', 'join', ticket, 'notes'], code.timeout, /is joined[^]*--detach/),
   ]);
 });
 
@@ -420,7 +421,7 @@ test('selectors, labels and durations say what was understood', async (t) => {
   assert.equal(await set('site = berlin'), '');
   assert.match(await set('site=Berlin'), /no node has this label yet: site=Berlin[^]*did you mean site=berlin\?/);
   assert.match(await set('site=berlin,rack=a'), /one label with the value "berlin,rack=a"/);
-  assert.match(await set('site=berlin', 'rack=a'), /only the last --label applies: rack=a/);
+  await node.fails(['config', 'set', '--label=site=berlin', '--label=rack=a', 'limits.upload=2MiB'], code.usage, /only one --label/);
   assert.match(await said('config', 'rm', '--label=site=bonn', 'limits.upload'), /has no value for site=bonn/);
   assert.equal(await said('config', 'rm', '--label=site=Berlin', 'limits.upload'), '');
 

@@ -5,6 +5,7 @@ import { appendFileSync, existsSync, readFileSync, renameSync, rmSync } from 'no
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { code } from '../lib/cli.mjs';
 import { admit, formCluster, startCluster, startNode } from '../lib/cluster.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -103,8 +104,8 @@ test('a conflicting shared setting is reported until it is withdrawn, and blocks
   const [a] = await startCluster(t, 1);
   const trouble = async () => (await a.api('GET', '/config')).trouble;
   const findings = async () => (await a.cli(['doctor'])).out;
-  await set(a, '--all', 'peers.ping_interval=1m');
-  await until('the node finds the conflict', trouble);
+  await a.fails(['config', 'set', '--all', 'peers.ping_interval=1m'], code.failed, /cannot apply it: .*peers\.dead_after/);
+  assert.ok(await trouble());
   assert.match(await set(a, '--all', 'images.grace=5m'), /warning: .*peers\.dead_after/);
   await holds([a], 'images.grace', '5m');
   await holds([a], 'peers.ping_interval', '4s');
