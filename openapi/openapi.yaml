@@ -1841,6 +1841,7 @@ paths:
       description: |
         For a file, the response is the same as for `GET /blobs/{hash}` with the hash of the file.
         `Last-Modified` is the file's `mtime`, or the time at which this node added the collection.
+        It is absent if the request has `If-Modified-Since`, because a name can return to older content.
 
         If `path` is empty or ends with `/`, the response is an HTML page with a link to each file
         and subfolder, for `rclone` and `wget -r`. All files must be on this node.
@@ -2081,6 +2082,7 @@ paths:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/tags/{name}/content/{path}:
     parameters:
@@ -2101,6 +2103,7 @@ paths:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/tags/{name}:
     parameters:
@@ -2691,6 +2694,7 @@ paths:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/upload-base:
@@ -4238,7 +4242,6 @@ paths:
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestId"}
             ETag: {$ref: "#/components/headers/EntryETag"}
-            Last-Modified: {$ref: "#/components/headers/LastModified"}
             X-Firn-Author: {$ref: "#/components/headers/Author"}
             X-Firn-State: {$ref: "#/components/headers/State"}
           content:
@@ -4248,7 +4251,6 @@ paths:
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestId"}
             ETag: {$ref: "#/components/headers/EntryETag"}
-            Last-Modified: {$ref: "#/components/headers/LastModified"}
             X-Firn-Author: {$ref: "#/components/headers/Author"}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
@@ -7464,11 +7466,12 @@ components:
       name: Content-Digest
       in: header
       description: |
-        Digests of the body as it is sent (RFC 9530). If a `sha-256` or `sha-512` digest does not
-        match, the request has no effect and fails with `digest_mismatch`. Other algorithms are
-        ignored; if there are only such, the response has `Want-Content-Digest`.
+        Digests of the body as it is sent (RFC 9530), with `sha-256`, `sha-512`, `sha1` or `md5`. If one
+        does not match, the request has no effect and fails with `digest_mismatch`. A request that
+        has only other algorithms fails with `bad_request`.
 
-        `Repr-Digest` is checked in the same way. Either may follow a chunked body, if `Trailer`
+        `Repr-Digest`, `Digest`, `Content-MD5`, `Upload-Checksum`, `X-Amz-Checksum-*` and
+        `X-Checksum-*` are checked in the same way. Each may follow a chunked body, if `Trailer`
         announces it. The digest of a sparse upload covers the encoded body, or the file if its
         descriptor is passed.
       schema: {type: string}
@@ -7772,7 +7775,6 @@ components:
     ETag: {description: "The hash, in quotes.", schema: {type: string}}
     Version: {description: Pass this value as `If-Match` in a change., required: true, schema: {type: string}}
     EntryETag: {description: "Time and hash of this entry, in quotes.", required: true, schema: {type: string}}
-    LastModified: {description: Time when the entry was written., required: true, schema: {type: string}}
     Author: {description: Author of the entry., required: true, schema: {$ref: "#/components/schemas/AuthorId"}}
     Link: {description: 'The next page, `rel="next"` (RFC 8288), relative to the requested address.', schema: {type: string}}
     Location: {description: Path of the created resource., required: true, schema: {type: string}}
@@ -7841,7 +7843,8 @@ components:
         begins after the first byte, and that has no `If-Range`, gets the address that the same client
         got for its latest download from the first byte. The node remembers 1,024 such downloads for
         24 hours, also across a restart. After a `HEAD` that got another address, only a range without
-        an end gets the remembered one. A client that reads in parts should keep the immutable address.
+        an end gets the remembered one. In a cluster, such a range fails with `name_moved` instead.
+        A client that reads in parts should keep the immutable address.
       headers:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}
         Location: {description: May be relative to the requested address., required: true, schema: {type: string}}
@@ -8135,7 +8138,7 @@ components:
       properties:
         key: {type: string}
         value: {type: [string, "null"], description: "`null` if the value is not text."}
-        value_b64: {type: string, description: "The value as base64url, if it is not text."}
+        value_b64: {type: string, description: "The value as base64url, if it is not UTF-8 or contains a zero byte."}
         revision: {type: integer, format: int64, description: The revision of the key's latest change.}
         created: {type: integer, format: int64, description: The revision that created the key.}
         ttl_s: {type: [number, "null"], description: The key is deleted if it is not renewed for this many seconds.}
@@ -11353,6 +11356,7 @@ components:
         - file_missing
         - unsafe_entries
         - blob_busy
+        - name_moved
         - range_not_held
         - bandwidth_test_runs
         - transfer_ended

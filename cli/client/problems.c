@@ -209,6 +209,7 @@ static const struct advice {
     {"blob_busy", HIDE,
      "Wait for the file's transfer to end, or stop the transfer with `firn "
      "cancel`."},
+    {"name_moved", HIDE, "Delete the partial file, and run the command again."},
     {"range_not_held", HIDE,
      "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
      "ID@IP:PORT`."},

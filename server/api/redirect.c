@@ -8,6 +8,7 @@
 #include "server/api/auth/login.h"
 #include "server/daemon.h"
 #include "server/http/reply.h"
+#include "server/node/membership.h"
 
 #define API_ROOT "/api/v1/"
 
@@ -27,6 +28,13 @@ static enum err follow_download(struct redirect_job *r)
 
     if (d == NULL && r->role == REDIRECT_RESUMES)
         d = begun_downloads_find(all, &r->nameless);
+    if (d != NULL && r->role == REDIRECT_RESUMES &&
+        strcmp(d->target, r->target) != 0 &&
+        node_has_cluster(r->job.daemon->node)) {
+        memcpy(r->remembered, d->target, sizeof r->remembered);
+        /* The row must not expire while the client retries, or the client would get a mixture. */
+        return begun_downloads_begin(all, &r->download, r->remembered);
+    }
     if (d != NULL && continues_download(r, d))
         memcpy(r->target, d->target, sizeof r->target);
     if (r->role == REDIRECT_INSPECTS)
@@ -124,6 +132,18 @@ static enum err add_root(struct buf *out, const struct call *c)
     return e;
 }
 
+static void refuse_resumption(struct call *c, const char *path)
+{
+    const struct redirect_job *r = c->job;
+    const char *slash = path != NULL ? "/" : "";
+
+    path = path != NULL ? path : "";
+    reply_problem(c, PROBLEM_NAME_MOVED,
+                  "this client's latest download from this node was " API_ROOT
+                  "%s%s%s, but the name now means " API_ROOT "%s%s%s",
+                  r->remembered, slash, path, r->target, slash, path);
+}
+
 void reply_redirect(struct call *c, const char *path)
 {
     const char *query = strchr(c->target, '?');
@@ -137,6 +157,10 @@ void reply_redirect_with(struct call *c, const char *path, const char *query)
     struct buf location;
     enum err e;
 
+    if (*r->remembered != '\0') {
+        refuse_resumption(c, path);
+        return;
+    }
     buf_init(&location, URI_MAX);
     e = add_root(&location, c);
     if (e == ERR_OK)

@@ -5,6 +5,9 @@
  * node therefore remembers the target of each client's latest download from the first byte, and
  * sends that client's requests for later bytes to the same target.
  *
+ * In a cluster, the client may have begun a later download on another member. A range without an
+ * end is therefore refused if the remembered target is not the current one.
+ *
  * qemu-img and rclone begin a new download with HEAD, and then request ranges with an end, in any
  * order. After a HEAD that saw another target, such ranges therefore get the current one. The
  * remembered download stays for open ranges, because `curl -I` can precede `curl -C -`.
@@ -37,6 +40,8 @@ struct redirect_job {
     /* ---- */
     /* Below /api/v1/, encoded, and possibly with a query: "blobs/HASH". */
     char target[DOWNLOAD_TARGET_SIZE];
+    /* Not empty if the request is refused: the other target that it may continue. */
+    char remembered[DOWNLOAD_TARGET_SIZE];
 };
 
 /* [http] As call_job(), for a struct that begins with a struct redirect_job. */
@@ -47,8 +52,8 @@ void *redirect_job_new(struct call *c, size_t size, job_fn *run);
 void redirect_finish(struct redirect_job *r, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* [http] Reply with the redirect. The query of the request is kept, and so is `path`, which is not
- * decoded, is appended after a slash, and may be NULL. */
+/* [http] Reply with the redirect, or with the refusal to resume. The query of the request is kept,
+ * and so is `path`, which is not decoded, is appended after a slash, and may be NULL. */
 void reply_redirect(struct call *c, const char *path);
 /* [http] The same with another query, which is encoded and may be "". */
 void reply_redirect_with(struct call *c, const char *path, const char *query);

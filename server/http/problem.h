@@ -310,6 +310,10 @@
       "unsafe=keep includes links that point outside the folder.")             \
     X(BLOB_BUSY, "blob_busy", 409, true, "The file is being written",          \
       "Wait for its transfer to end, or cancel the transfer.")                 \
+    X(NAME_MOVED, "name_moved", 409, false,                                    \
+      "The download cannot be resumed by name, because the name has moved",    \
+      "Delete the partial file and start again, or resume at the immutable "   \
+      "address of the version that the file has.")                             \
     X(RANGE_NOT_HELD, "range_not_held", 409, true,                             \
       "The requested part of the file is not on this node",                    \
       "Request a byte range that the blob's status lists as present, or "      \

@@ -270,8 +270,12 @@ async function recoverWithoutLog(scope, data) {
 /** The tag and the channel have moved since this client began its downloads. */
 async function resumeDownloads({ a }, stored, cwd) {
   const headers = { authorization: `Bearer ${readText(cwd, 'reader.token')}`, 'user-agent': 'released', range: 'bytes=4096-' };
-  for (const [path, sum] of Object.entries(stored.rest_of_downloads))
-    assert.equal(createHash('sha256').update(await a.api('GET', path, { headers })).digest('hex'), sum, path);
+  for (const [path, sum] of Object.entries(stored.rest_of_downloads)) {
+    const { body } = await a.call('GET', `/api/v1${path}`, { headers });
+    assert.equal(body.code, 'name_moved', path);
+    const [, begun] = /was \/api\/v1(\S+),/.exec(body.detail);
+    assert.equal(createHash('sha256').update(await a.api('GET', begun, { headers })).digest('hex'), sum, path);
+  }
 }
 
 async function repeatDiscardedChanges({ a, b, c }) {

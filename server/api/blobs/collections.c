@@ -478,13 +478,15 @@ static size_t find_file(const struct collection_view *v,
 }
 
 /* rclone compares sizes and times. A file without a time of its own has that of its collection,
- * so that a new version of the same size is copied. */
+ * so that a new version of the same size is copied. A name can move back to an older collection,
+ * so a client that would discard content with an older date gets none. */
 static void add_last_modified(struct call *c)
 {
     char date[40];
     struct tm tm;
 
-    if (c->status / 100 != 2 || gmtime_r(c->state, &tm) == NULL)
+    if (c->status / 100 != 2 || call_header(c, "If-Modified-Since") != NULL ||
+        gmtime_r(c->state, &tm) == NULL)
         return;
     strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", &tm);
     reply_header(c, "Last-Modified", date);

@@ -372,15 +372,17 @@ static void add_service_fields(struct call *c, const struct forward_reply *r)
 static void add_fields(struct call *c, const struct forward_reply *r)
 {
     static const enum forward_field plain[] = {
-        FORWARD_ACCEPT_RANGES, FORWARD_ALLOW,         FORWARD_CONTENT_RANGE,
-        FORWARD_ETAG,          FORWARD_LAST_MODIFIED, FORWARD_RETRY_AFTER,
-        FORWARD_FIRN_STATE,    FORWARD_FIRN_AUTHOR,   FORWARD_FIRN_HELD_BYTES,
-        FORWARD_FIRN_STATUS};
+        FORWARD_ACCEPT_RANGES, FORWARD_ALLOW,           FORWARD_CONTENT_RANGE,
+        FORWARD_ETAG,          FORWARD_RETRY_AFTER,     FORWARD_FIRN_STATE,
+        FORWARD_FIRN_AUTHOR,   FORWARD_FIRN_HELD_BYTES, FORWARD_FIRN_STATUS};
     struct slice link = r->fields.at[FORWARD_LINK];
 
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         if (!calls_service(c) || !forward_field_is_firns(plain[i]))
             add_field(c, r, plain[i], "");
+    /* The other node omits the date for such a client, but does not get this header. */
+    if (calls_service(c) || call_header(c, "If-Modified-Since") == NULL)
+        add_field(c, r, FORWARD_LAST_MODIFIED, "");
     add_upload_fields(c, r);
     add_disposition(c, r);
     if (calls_service(c))

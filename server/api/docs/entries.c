@@ -328,20 +328,17 @@ static void etag_of(const struct doc_item *it, char out[static ENTRY_ETAG_SIZE])
     entry_etag(&(struct doc_etag){it->hash, it->timestamp}, out);
 }
 
+/* The response has no Last-Modified: an entry can arrive long after its timestamp, so `curl -z`
+ * would take a new value for an old one. */
 static void add_headers(struct call *c, const struct doc_item *it)
 {
-    char etag[ENTRY_ETAG_SIZE], author[NODE_ID_HEX_SIZE], date[40];
-    time_t s = (time_t)(it->timestamp / 1000000);
-    struct tm tm;
+    char etag[ENTRY_ETAG_SIZE], author[NODE_ID_HEX_SIZE];
 
     etag_of(it, etag);
     node_id_hex(&it->author, author);
-    gmtime_r(&s, &tm);
-    strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", &tm);
     reply_byte_headers(c, etag, it->is_here);
     reply_header(c, "Cache-Control",
                  call_has_login(c) ? "private, no-cache" : "no-cache");
-    reply_header(c, "Last-Modified", date);
     reply_header(c, "X-Firn-Author", author);
 }
 

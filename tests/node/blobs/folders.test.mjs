@@ -180,6 +180,9 @@ test('folders with standard tools', async (t) => {
       .startsWith(`default-src 'none'; style-src 'sha256-${style}';`));
     assert.equal((await node.call('GET', path)).body.files, 2501);
     assert.ok(Date.parse((await node.call('HEAD', `${path}/d/f1`)).headers.get('last-modified')) > 0);
+    const since = { 'if-modified-since': new Date(Date.now() + 3600_000).toUTCString() };
+    const again = await node.call('GET', `${path}/d/f1`, { headers: since });
+    assert.deepEqual([again.status, again.headers.get('last-modified')], [200, null], 'curl -z would discard an older file');
     assert.equal((await node.call('HEAD', `${path}/d/`)).headers.get('transfer-encoding'), null);
     for (const rest of ['d', 'nothing/', 'd/f1/', '/'])
       assert.equal((await node.call('GET', `${path}/${rest}`)).body.code, 'file_not_found', rest);

@@ -115,6 +115,7 @@ test('entries: put, get, delete', async () => {
   const got = await expect(200, 'getDocValue', path);
   assert.equal(String(got.body), 'attic');
   assert.equal(got.headers.get('etag'), etag);
+  assert.equal(got.headers.get('last-modified'), null, 'an entry can arrive after a later download');
   assert.equal(got.headers.get('x-firn-author'), put.body.author);
   await expect(304, 'getDocValue', path, { headers: { 'if-none-match': etag } });
   await expect(206, 'getDocValue', path, { headers: { range: 'bytes=1-2' } });

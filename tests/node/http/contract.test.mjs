@@ -231,6 +231,12 @@ test('tags', async () => {
     await expect(307, id, `${tag}/${path}`, { redirect: 'manual' });
     await refused(404, 'tag_not_found', id, `${API}/tags/none/${path}`);
   }
+  const { hash: moved } = await node.addBytes(pattern(9));
+  await expect(200, 'putTag', tag, { json: { hash: moved } });
+  const { detail } = await refused(409, 'name_moved', 'getTagContent', `${tag}/content`, { headers: { range: 'bytes=5-' } });
+  assert.match(detail, new RegExp(`/blobs/${blob.hash}.*/blobs/${moved}`));
+  const part = await expect(307, 'getTagContent', `${tag}/content`, { redirect: 'manual', headers: { range: 'bytes=5-6' } });
+  assert.ok(part.headers.get('location').endsWith(blob.hash));
   const all = await expect(200, 'listTags', `${API}/tags?limit=1`);
   assert.equal(all.body.items.length, 1);
   const rest = await expect(200, 'listTags',

@@ -12,7 +12,7 @@ function readProblems() {
     code: name, status: Number(status), retryable: retryable === 'true',
     title: JSON.parse(title), hint: JSON.parse(hint),
   }));
-  assert.equal(rows.length, source.match(/\bX\((?!NAME)/g).length);
+  assert.equal(rows.length, source.match(/\bX\((?!NAME,)/g).length);
   return rows;
 }
 
