@@ -16,6 +16,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/client/infile.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/human.h"
@@ -24,6 +25,7 @@
 
 #define OVERLAYS_PATH "/api/v1/overlays"
 #define BACKING_SIZE 1024
+#define BACKING_PATH_SIZE (PATH_MAX + BACKING_SIZE)
 #define HASH_DIGITS (HASH_TEXT_SIZE - 1)
 
 /* How a registration names a file. */
@@ -447,26 +449,31 @@ static bool names_local_file(const char *backing)
            strstr(backing, "\"filename\"") != NULL;
 }
 
-/* After an external snapshot, the backing file is an overlay with writes that `base` lacks. The
- * header is untrusted, so that file is not opened: it is recognized by its registration, or because it
- * cannot be a copy of the base. Its name proves nothing, as an overlay may be named like an image. If
- * the name identifies no image, a local file that cannot be examined is refused too. `base` may be NULL. */
+/* A backing file name is relative to its overlay. The result is never "-". */
+static void locate_backing(const char *file, const char *backing,
+                           char out[static BACKING_PATH_SIZE])
+{
+    snprintf(out, BACKING_PATH_SIZE, "%s%.*s%s",
+             *backing == '/' || *file == '/' ? "" : "./",
+             *backing == '/' ? 0 : (int)(path_last_part(file) - file), file,
+             backing);
+}
+
+/* After an external snapshot, the backing file is an overlay with writes that `base` lacks. It is
+ * recognized by its registration, or because it cannot be a copy of the base. Its name proves
+ * nothing, as an overlay may be named like an image. `base` may be NULL. */
 static enum err check_not_snapshot(struct cli *c, const char *file,
                                    const char *backing, const json_t *base,
-                                   bool is_unknown, struct errmsg *em)
+                                   struct errmsg *em)
 {
-    char path[PATH_MAX + BACKING_SIZE];
+    char path[BACKING_PATH_SIZE];
     struct overlay_search s;
     struct stat st;
     bool is_other;
-    int failure;
     enum err e;
 
-    snprintf(path, sizeof path, "%.*s%s",
-             *backing == '/' ? 0 : (int)(path_last_part(file) - file), file,
-             backing);
-    failure = stat(path, &st) != 0 ? errno : 0;
-    is_other = failure == 0 && base != NULL && S_ISREG(st.st_mode) &&
+    locate_backing(file, backing, path);
+    is_other = base != NULL && stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
                (uint64_t)st.st_size != api_u64(base, "size", 0);
     e = search_place(c, path, &s, em);
     if (e == ERR_OK && (json_array_size(s.found) > 0 || is_other)) {
@@ -477,19 +484,70 @@ static enum err check_not_snapshot(struct cli *c, const char *file,
                 "commit`, and commit the overlay that remains.",
                 file);
         e = ERR_CONFLICT;
-    } else if (e == ERR_OK && failure != 0 && is_unknown &&
-               names_local_file(backing)) {
-        err_set(em,
-                "Cannot examine the backing file of %s: %s. It may be another "
-                "overlay, as after an external snapshot.\n"
-                "If it was a copy of %s:%s, restore it, or run `qemu-img "
-                "rebase -u` with the address from `firn images url`.",
-                file, strerror(failure), api_str(base, "name"),
-                api_str(base, "version"));
-        e = ERR_CONFLICT;
     }
     json_decref(s.found);
     return e;
+}
+
+/* The header of an overlay is untrusted, so only a regular file of the right size is opened. */
+static enum err compare_copy(struct cli *c, const char *file, const char *path,
+                             const struct stat *st, const json_t *base,
+                             struct errmsg *em)
+{
+    struct infile copy = {0};
+    enum err e = ERR_OK;
+
+    if ((uint64_t)st->st_size == api_u64(base, "size", 0) &&
+        (e = infile_open(&copy, path, em)) == ERR_OK) {
+        e = infile_hash(c, &copy, "Checking the base", em);
+        infile_close(&copy);
+    }
+    if (e != ERR_OK) {
+        err_wrap(em, "Cannot examine the backing file of %s", file);
+        return e;
+    }
+    if (strcmp(copy.hash, api_str(base, "hash")) == 0)
+        return ERR_OK;
+    err_set(em,
+            "The backing file of %s differs from its registered base, %s:%s, "
+            "so the new version would be corrupt.\nRegister the overlay with "
+            "the right base, or add its complete disk with `qemu-img convert` "
+            "and `firn images add`.",
+            file, api_str(base, "name"), api_str(base, "version"));
+    return ERR_CONFLICT;
+}
+
+/* Prove that a backing file whose name has no hash is `base`. A local copy must have the right content,
+ * whatever its name is. A path that names the base is enough if it is in a mount, or if that mount is
+ * absent. The messages omit the name, which may contain a token. */
+static enum err identify_backing(struct cli *c, const char *file,
+                                 const char *backing, const json_t *base,
+                                 bool is_unknown, bool is_raw,
+                                 struct errmsg *em)
+{
+    char path[BACKING_PATH_SIZE];
+    struct stat st;
+    int failure;
+
+    locate_backing(file, backing, path);
+    failure = stat(path, &st) != 0 ? errno : 0;
+    if (!is_unknown && (failure != 0 || is_on_fuse(path)))
+        return ERR_OK;
+    if (failure == 0 && S_ISREG(st.st_mode))
+        return compare_copy(c, file, path, &st, base, em);
+    if (failure != 0 && names_local_file(backing))
+        err_set(em, "Cannot examine the backing file of %s: %s.%s", file,
+                strerror(failure),
+                is_raw ? ""
+                       : " It may be another overlay, as after an external "
+                         "snapshot.");
+    else
+        err_set(em, "Cannot identify the backing file of %s.", file);
+    err_append(em,
+               "\nIf it has the content of %s:%s, run `qemu-img rebase -u` "
+               "with the address from `firn images url`.",
+               api_str(base, "name"), api_str(base, "version"));
+    return ERR_CONFLICT;
 }
 
 enum err image_find_registration(struct cli *c, const char *file,
@@ -507,7 +565,7 @@ enum err image_find_registration(struct cli *c, const char *file,
         e = pages_walk_all(c, OVERLAYS_PATH, collect_moved, &s, em);
     /* Registering a snapshot would not help. */
     if (e == ERR_OK && json_array_size(s.found) == 0 && !is_raw)
-        e = check_not_snapshot(c, file, backing, NULL, false, em);
+        e = check_not_snapshot(c, file, backing, NULL, em);
     if (e == ERR_OK && json_array_size(s.found) == 0) {
         err_set(em,
                 "The overlay is not registered, or this login lacks "
@@ -530,19 +588,13 @@ enum err image_find_registration(struct cli *c, const char *file,
             e = ERR_CONFLICT;
         }
     }
+    overlay = json_array_get(s.found, 0);
     if (e == ERR_OK && !is_raw)
-        e = check_not_snapshot(c, file, backing, json_array_get(s.found, 0),
-                               is_unknown, em);
+        e = check_not_snapshot(c, file, backing, overlay, em);
+    if (e == ERR_OK && !find_hash(backing, s.hash))
+        e = identify_backing(c, file, backing, overlay, is_unknown, is_raw, em);
     if (e == ERR_OK)
         *out = json_incref(json_array_get(s.found, 0));
-    /* --quiet and --json do not suppress this warning. It omits the name, which may contain a token. */
-    if (e == ERR_OK && is_unknown)
-        cli_note(
-            &(struct cli){0},
-            "Warning: firn cannot verify that the backing file of %s is "
-            "its registered base, %s:%s. If their content differs, the new "
-            "version is corrupt. `qemu-img compare` checks the result.",
-            file, api_str(*out, "name"), api_str(*out, "version"));
     json_decref(s.found);
     return e;
 }

@@ -189,12 +189,12 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
       await qemuImg('compare', '-F', 'raw', top, node.nbd(ref));
     }
 
-    // A deleted copy of the base cannot have been an overlay if it was raw.
+    // Nothing proves what a deleted copy of the base contained.
     const [ofCopy, ofRaw] = [join(dir, 'of-a-copy'), join(dir, 'of-raw')];
     await qemuImg('create', '-f', 'qcow2', '-F', 'raw', '-b', base, ofRaw);
     await node.succeed(['images', 'overlay', '--register', 'base:1', ofRaw]);
     for (const copy of [base, join(dir, 'copy')]) rmSync(copy);
-    assert.match((await node.succeed(['images', 'commit', ofRaw, 'web:3'])).err, /cannot verify/);
+    await node.fails(['images', 'commit', ofRaw, 'web:3'], code.failed, /Cannot examine the backing file [^]*firn images url/);
     await node.fails(['images', 'commit', ofCopy, 'web:4'], code.failed, /Cannot examine the backing file .*No such file/);
     await qemuImg('rebase', '-u', '-F', 'qcow2', '-b', (await node.output(['images', 'url', 'qcow2:1'])).trim(), ofCopy);
     await node.succeed(['images', 'commit', ofCopy, 'web:4']);
@@ -264,11 +264,18 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
     }
     await refused(await newByHand(lab, 'split', `data_file=${join(dir, 'data')}`), code.failed, /in another file/);
 
-    // A registration by name decides, whichever file the header names.
+    // A registration by name does not vouch for a backing file, even for one that is named like the base in the mount.
     const named = await newByHand(lab, 'named');
-    await qemuImg('rebase', '-u', '-F', 'raw', '-b', other, named);
-    assert.match((await node.succeed(['images', 'commit', named, 'web:1'])).err, /Warning: firn cannot verify/);
-    await qemuImg('compare', '-F', 'raw', lab.base, node.nbd('web:1'));
+    mkdirSync(join(dir, 'base'));
+    copyFileSync(other, join(dir, 'base/1'));
+    for (const [backing, message] of [[other, /differs from its registered base/], ['base/1', /differs from its registered base/],
+      [node.nbd('other:1'), /Cannot identify the backing file/]]) {
+      await qemuImg('rebase', '-u', '-F', 'raw', '-b', backing, named);
+      await refused(named, code.failed, message);
+    }
+    assert.equal(await statusOf(node, 'web:1'), 404);
+    await qemuImg('rebase', '-u', '-F', 'raw', '-b', 'base.raw', named);
+    await commit(node, named, 'web:1', '--unsigned');
   });
 
   test('a path in the Proxmox layout must name the registered base', async (t) => {
