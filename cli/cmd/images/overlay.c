@@ -105,6 +105,32 @@ static enum err check_access(struct cli *c, struct overlay *v,
     return e;
 }
 
+/* firn may know the node's certificate by its pin, but qemu relies on the authorities of this host. */
+static enum err check_certificate(const struct overlay *v, struct errmsg *em)
+{
+    reply_auto_t reply = {0};
+    struct http *h;
+    enum err e = http_new(v->base, &h, em);
+
+    if (e != ERR_OK)
+        return e;
+    *http_login(h) = (struct http_login){0};
+    e = http_send(h,
+                  &(struct http_request){.method = "HEAD",
+                                         .path = "/livez",
+                                         .stall_s = API_STALL_S},
+                  &reply, em);
+    http_free(h);
+    if (e != ERR_AUTH)
+        return e;
+    err_set(em,
+            "qemu could not read the disk, because this host does not trust "
+            "the certificate of %s.\nRun a node on this host, or set "
+            "http.tls_cert on the node to a certificate that this host trusts.",
+            v->base);
+    return ERR_REFUSED;
+}
+
 /* Driver options can be part of a backing file name only in the JSON form. Releases `options`. */
 static enum err set_backing(struct overlay *v, json_t *options,
                             struct errmsg *em)
@@ -162,6 +188,8 @@ static enum err use_http(struct cli *c, struct overlay *v, const json_t *image,
 
     if (e == ERR_OK)
         e = check_access(c, v, image, em);
+    if (e == ERR_OK && !v->is_loopback && http_login(c->http)->pin[0] != '\0')
+        e = check_certificate(v, em);
     if (e != ERR_OK)
         return e;
     image_disk_url(&v->url, v->base, image, NULL);
@@ -407,6 +435,14 @@ static enum err read_disk(struct cli *c, struct overlay *v, const json_t *image,
     uint64_t size = 0;
     enum err e = ERR_OK;
 
+    if (*api_str(image, "archive") != '\0') {
+        err_set(em,
+                "%s:%s is compressed or an archive, from which no VM can "
+                "start. If it contains a disk, add it again with --unpack or "
+                "--member.",
+                api_str(image, "name"), api_str(image, "version"));
+        return ERR_UNSUPPORTED;
+    }
     for (size_t i = 0; i < sizeof drivers / sizeof *drivers; i++)
         if (strcmp(api_str(image, "format"), drivers[i][0]) == 0)
             v->driver = drivers[i][1];
@@ -423,13 +459,15 @@ static enum err read_disk(struct cli *c, struct overlay *v, const json_t *image,
     return ERR_OK;
 }
 
-/* The overlay works without a registration, so the node's refusal is a warning, which appears even with
- * --quiet and --json. A lost response is an error: the caller expects a base that is protected. */
+/* The file stays after a failure, because a lost request may have registered it, and because a host with
+ * a full disk may need to start the VM anyway. A temporary overlay can do without a registration: the
+ * node keeps its base for a day after each read. */
 static enum err register_overlay(struct cli *c, struct overlay *v,
                                  const json_t *image, struct errmsg *em)
 {
     struct errmsg why = {0};
     struct image_ref base;
+    bool is_refused;
     enum err e;
 
     snprintf(base.name, sizeof base.name, "%s", api_str(image, "name"));
@@ -439,19 +477,21 @@ static enum err register_overlay(struct cli *c, struct overlay *v,
                                v->is_temporary, &v->registration, &why);
     if (e == ERR_OK)
         return ERR_OK;
-    if (!doubt_is_empty(http_doubt(c->http))) {
-        err_set(em,
-                "%s was created, but may not be registered: %s\nTo protect its "
-                "base, run `firn images overlay --register %s:%s %s`.",
-                v->file, why.text, base.name, base.version,
-                shell_word(v->file).text);
-        return e;
+    if (*why.text == '\0')
+        err_set(&why, "%s", err_text(e));
+    is_refused = doubt_is_empty(http_doubt(c->http));
+    if (is_refused && v->is_temporary) {
+        cli_warn("%s is not registered, so its base is kept only while it is "
+                 "in use.\n%s",
+                 v->file, why.text);
+        return ERR_OK;
     }
-    cli_warn("`firn images keep` can delete %s:%s until you register the "
-             "overlay with --register.\n%s",
-             base.name, base.version,
-             *why.text != '\0' ? why.text : err_text(e));
-    return ERR_OK;
+    err_set(em,
+            "%s was created, but %s registered: %s\nTo protect its base, run "
+            "`firn images overlay --register %s:%s %s`.",
+            v->file, is_refused ? "is not" : "may not be", why.text, base.name,
+            base.version, shell_word(v->file).text);
+    return e;
 }
 
 static enum err print_overlay(struct cli *c, struct overlay *v,
@@ -462,18 +502,12 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
     json_auto_t *result = NULL;
 
     cli_note(c, "Created %s, an overlay of %s:%s.", v->file, name, version);
-    image_warn_if_archive(c, image, "");
     if (v->registration != NULL)
         image_note_if_hidden(c, v->registration);
     if (v->has_nbd)
         cli_note(
             c, "It reads through NBD, so the user of qemu needs access to %s.",
             api_str(image, "nbd_socket"));
-    else if (!v->is_loopback && http_login(c->http)->pin[0] != '\0')
-        cli_note(
-            c,
-            "Warning: qemu accepts only a certificate that this host trusts. "
-            "Set http.tls_cert on the node, or run a node on this host.");
     if (v->has_old_qemu)
         cli_note(c, "The qemu of this host is older than 7.0, so the node must "
                     "be running when the VM starts.");

@@ -176,6 +176,13 @@ test('firn sends the token and verifies the node by its pin', { skip }, async (t
   assert.match((await firn(['node'],
     { url: `http://${HOST}:8420`, env: { FIRN_TOKEN: token } })).err, /https/);
   assert.match((await there(['token', 'ls'])).err, /admin/);
+
+  // qemu knows no pin.
+  await node.addImage('os:1');
+  const overlay = ['images', 'overlay', 'os:1', join(tempDir(t), 'vm.qcow2'), '--token', token];
+  assert.match((await there(overlay)).err, /qemu could not read the disk, because this host does not trust/);
+  await succeed(overlay, { url, env: { FIRN_TOKEN: token, SSL_CERT_FILE: join(node.dir, 'http.crt') } });
+
   assert.match((await firn(['token', 'ls'], here)).out, /^laptop\t/m);
   await succeed(['token', 'rm', 'laptop'], here);
   assert.match((await there(['node'])).err, /token/);

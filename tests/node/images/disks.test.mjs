@@ -6,6 +6,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
 
 import { code, firn } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
@@ -204,7 +205,7 @@ test('the first read of a disk waits for its offline holder', async (t) => {
   assert.ok(OLD.equals((await read).body));
 });
 
-test('an overlay does not replace a file', async (t) => {
+test('an overlay replaces no file, and needs a disk as its base', async (t) => {
   const node = await Firnd.start(t);
   const file = join(tempDir(t), 'vm.qcow2');
   await add(node, 'base/1', OLD);
@@ -212,6 +213,9 @@ test('an overlay does not replace a file', async (t) => {
   await node.fails(['images', 'overlay', 'base:1', file], code.failed, /already exists/);
   assert.equal(readFileSync(file, 'utf8'), 'what a VM wrote');
   assert.equal((await node.cli(['images', 'overlay', 'base:1', '-'])).code, code.usage);
+  await add(node, 'packed/1', gzipSync(OLD));
+  await node.fails(['images', 'overlay', 'packed:1', `${file}.new`], code.failed, /compressed or an archive/);
+  assert.ok(!existsSync(`${file}.new`));
 });
 
 test('on a node with a password, an overlay needs a token of its own', { skip: noQemu }, async (t) => {

@@ -118,7 +118,7 @@ describe('host reports', { concurrency: 2 }, () => {
         assert.ok((await (await NbdClient.open(t, socket, 'os:1')).read(0, first.length)).equals(first), ref);
         await full.succeed(['images', 'get', ref, '-o', join(dir, 'copy')]);
         assert.ok(readFileSync(join(dir, 'copy')).equals(first), ref);
-        await full.succeed(['images', 'overlay', ref, join(dir, 'vm.qcow2')]);
+        await full.succeed(['images', 'overlay', '--temporary', ref, join(dir, 'test.qcow2')]);
       }
     };
 
@@ -138,7 +138,7 @@ describe('host reports', { concurrency: 2 }, () => {
     await until('another consumer has the finding', async () =>
       (await other.api('GET', '/findings')).items.some((it) => it.code === 'image_rollout_stuck'));
     await assertServes('os:1');
-    const startVm = async () => (await full.succeed(['images', 'overlay', 'os:stable', join(tempDir(t), 'vm.qcow2')])).err;
+    const startVm = async () => (await full.succeed(['images', 'overlay', '--temporary', 'os:stable', join(tempDir(t), 'vm.qcow2')])).err;
     const assertFallsBack = async () => {
       await until('the host warns', async () => /points to the version 2, [^]*an overlay of os:1/.test(await startVm()));
       await full.fails(['images', 'get', 'os:stable', '-o', join(tempDir(t), 'copy')], code.failed, /space/);
@@ -148,8 +148,11 @@ describe('host reports', { concurrency: 2 }, () => {
     disk.fill();
     await full.restart({ samePort: true });
     await assertFallsBack();
+    const lasting = join(tempDir(t), 'vm.qcow2');
+    await full.fails(['images', 'overlay', 'os:1', lasting], code.failed, /is not registered[^]*--register os:1/);
     disk.clear();
     await untilListed(hub, '2 completed 2/2');
+    await full.succeed(['images', 'overlay', '--register', 'os:1', lasting]);
     assert.match(await startVm(), /an overlay of os:2/);
   });
 

@@ -200,8 +200,7 @@ export const JOBS = [
   job('images import web:1 $origin/disk', [origin], importer),
   job('images import web:2 $origin/disk --if-changed', [origin, 'images import web:1 $origin/disk'], { ...importer, isIdle: true }),
   job('images get web:stable -o disk', [channel]),
-  // A registration that is certainly refused is only a warning.
-  job('images overlay web:stable vm.qcow2', [channel], { omits: 'POST /overlays with a foreign 404' }),
+  job('images overlay web:stable vm.qcow2', [channel]),
   job('images overlay --unregister vm.qcow2', [overlay]),
   job('images overlay --register web:1 vm.qcow2', [overlay, 'images overlay --unregister vm.qcow2']),
   job('images commit vm.qcow2 web:2', [write({ disk: disk(1) }), 'images add web:1 disk --os linux', 'images overlay web:1 vm.qcow2',
