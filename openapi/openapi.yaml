@@ -3353,7 +3353,10 @@ paths:
       summary: Delete a configuration with all its revisions
       description: |
         Followers keep their files. If the name is published again, its numbering continues.
+        The request fails with `config_followed` while a follower runs continuously, or did so when its
+        permanent host went offline.
       parameters:
+        - {name: force, in: query, description: Delete the configuration even if followers run., schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
         - {$ref: "#/components/parameters/IdempotencyKey"}

@@ -41,7 +41,7 @@ static const char *key_source(const struct opts *o)
 
     if (opts_value(o, "sign") != NULL)
         return opts_value(o, "sign");
-    return env != NULL && *env != '\0' ? env : NULL;
+    return env != NULL && *env != '\0' && !opts_has(o, "unsigned") ? env : NULL;
 }
 
 bool signer_is_requested(const struct opts *o)
@@ -234,83 +234,6 @@ static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
     return e;
 }
 
-/* The versions or revisions of `name`. The newest revision is the first. */
-static void start_history_path(struct path *p, bool is_config, const char *name)
-{
-    path_start(p, is_config ? "/api/v1/configs/" : "/api/v1/images");
-    if (is_config) {
-        path_segment(p, name);
-        path_fixed(p, "/revisions");
-    } else {
-        path_query(p, "name", name);
-        path_query(p, "limit", "1000");
-    }
-}
-
-/* Is one of the first `count` items of `list` signed? */
-static bool has_signed_item(const json_t *list, size_t count)
-{
-    const json_t *items = json_object_get(list, "items");
-
-    for (size_t i = 0; i < json_array_size(items) && i < count; i++)
-        if (json_array_size(
-                json_object_get(json_array_get(items, i), "signatures")) > 0)
-            return true;
-    return false;
-}
-
-bool signer_has_empty_key(const struct opts *o)
-{
-    return !signer_is_requested(o) && getenv(SIGNER_ENV) != NULL;
-}
-
-enum err signer_refuse_empty_key(const char *name, struct errmsg *em)
-{
-    err_set(em,
-            SIGNER_ENV
-            " is empty, but %s was signed before, and this change would "
-            "replace signed content. Set the variable to "
-            "the key, or unset it to make an unsigned change.",
-            name);
-    return ERR_REFUSED;
-}
-
-void signer_warn_unsigned(struct cli *c, const struct opts *o, bool is_config,
-                          const char *name)
-{
-    json_auto_t *history = NULL;
-    path_auto_t p = {0};
-
-    if (signer_is_requested(o))
-        return;
-    start_history_path(&p, is_config, name);
-    history = api_hint(c, path_text(&p));
-    if (has_signed_item(history, SIZE_MAX))
-        cli_warn("%s was signed before, but this change is not. Hosts that "
-                 "require a signature will ignore it. Give the key with --sign "
-                 "or " SIGNER_ENV ".",
-                 name);
-}
-
-enum err signer_check_revision(struct cli *c, const struct opts *o,
-                               const char *name, struct errmsg *em)
-{
-    json_auto_t *history = NULL;
-    path_auto_t p = {0};
-    enum err e = ERR_OK;
-
-    start_history_path(&p, true, name);
-    if (signer_has_empty_key(o))
-        e = api_find(c, path_text(&p), API_ABSENT("config_not_found"), &history,
-                     em);
-    if (e != ERR_OK)
-        return e;
-    if (has_signed_item(history, 1))
-        return signer_refuse_empty_key(name, em);
-    signer_warn_unsigned(c, o, true, name);
-    return ERR_OK;
-}
-
 enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
                      struct errmsg *em)
 {
@@ -319,6 +242,10 @@ enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
     enum err e;
 
     *out = NULL;
+    if (source != NULL && opts_has(o, "unsigned")) {
+        err_set(em, "Use either --sign or --unsigned.");
+        return ERR_INVALID;
+    }
     if (source == NULL && opts_has(o, "expires")) {
         err_set(em, "--expires needs --sign or " SIGNER_ENV ".");
         return ERR_INVALID;
@@ -361,6 +288,83 @@ bool signer_is_key_file(const struct signer *s, int fd)
     minisign_secret_wipe(&key);
     explicit_bzero(text, sizeof text);
     return is_same;
+}
+
+/* ---- unsigned changes ---- */
+
+bool signer_is_undecided(const struct opts *o)
+{
+    return !signer_is_requested(o) && !opts_has(o, "unsigned");
+}
+
+enum err signer_refuse_unsigned(const char *name, struct errmsg *em)
+{
+    err_set(em,
+            "%s was signed before, but this change is not signed%s. Hosts that "
+            "require a signature would ignore it.\nGive the key with --sign "
+            "or " SIGNER_ENV ", or pass --unsigned.",
+            name,
+            getenv(SIGNER_ENV) != NULL ? ", because " SIGNER_ENV " is empty"
+                                       : "");
+    return ERR_REFUSED;
+}
+
+struct history_search {
+    const char *version; /* to be added; NULL for a configuration */
+    bool has_version, has_signature;
+};
+
+static enum err note_item(const json_t *item, void *arg)
+{
+    struct history_search *s = arg;
+
+    s->has_version |=
+        s->version != NULL && strcmp(api_str(item, "version"), s->version) == 0;
+    s->has_signature |=
+        json_array_size(json_object_get(item, "signatures")) > 0;
+    return ERR_OK;
+}
+
+/* A client cannot know which hosts protect a name, so it infers that from any signature in `list`.
+ * An invalid name is left to the change, and a token that may only write is left to the node. */
+static enum err check_history(struct cli *c, const struct opts *o,
+                              const struct path *list, const char *name,
+                              const char *version, struct errmsg *em)
+{
+    struct history_search s = {.version = version};
+    enum err e = signer_is_undecided(o) ? pages_walk(c, list, note_item, &s, em)
+                                        : ERR_OK;
+
+    if (e != ERR_OK &&
+        !api_is_absent(
+            c, e,
+            API_ABSENT("config_not_found", "invalid_request", "scope_missing"),
+            em))
+        return e;
+    return s.has_signature && !s.has_version ? signer_refuse_unsigned(name, em)
+                                             : ERR_OK;
+}
+
+enum err signer_check_config(struct cli *c, const struct opts *o,
+                             const char *name, struct errmsg *em)
+{
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/configs/");
+    path_segment(&p, name);
+    path_fixed(&p, "/revisions");
+    return check_history(c, o, &p, name, NULL, em);
+}
+
+enum err signer_check_image(struct cli *c, const struct opts *o,
+                            const char *name, const char *version,
+                            struct errmsg *em)
+{
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/images");
+    path_query(&p, "name", name);
+    return check_history(c, o, &p, name, version, em);
 }
 
 /* ---- statements ---- */

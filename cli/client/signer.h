@@ -18,12 +18,15 @@
 #define SIGNER_OPT_EXPIRES                                                     \
     {"expires", 0, "DURATION", OPT_NOTHING,                                    \
      "let the signature expire, e.g. after 30d"}
+#define SIGNER_OPT_UNSIGNED                                                    \
+    {"unsigned", 0, NULL, OPT_NOTHING,                                         \
+     "do not sign, even if the name was signed before"}
 
 struct signer;
 
 /* Load the key, read --expires, and fetch the cluster's id from the node. Call this before any
  * upload. `*out` is NULL if no key is given. Prompts for the password of an encrypted key.
- *   ERR_INVALID  the key is unusable, or --expires is invalid or given without a key
+ *   ERR_INVALID  the key is unusable or given with --unsigned, or --expires is invalid or lacks a key
  * Other errors are those of api_call(). */
 ERR_RESULT enum err signer_open(struct cli *c, const struct opts *o,
                                 struct signer **out, struct errmsg *em);
@@ -42,20 +45,19 @@ ERR_RESULT enum err signer_derive_public(const char *path,
 /* Was a key given? For commands that must refuse an option in combination with signing. */
 bool signer_is_requested(const struct opts *o);
 
-/* Is FIRN_SIGNING_KEY empty, as in a CI job that lacks its secret, and --sign absent? Such a job must
- * not replace signed content. signer_refuse_empty_key() explains that, and returns ERR_REFUSED. */
-bool signer_has_empty_key(const struct opts *o);
-ERR_RESULT enum err signer_refuse_empty_key(const char *name,
-                                            struct errmsg *em);
+/* Do the options have neither a key nor --unsigned? Such a command must not change a signed name.
+ * signer_refuse_unsigned() explains that, and returns ERR_REFUSED. */
+bool signer_is_undecided(const struct opts *o);
+ERR_RESULT enum err signer_refuse_unsigned(const char *name, struct errmsg *em);
 
-/* Print a warning if no key was given, and the image or configuration `name` was signed before. */
-void signer_warn_unsigned(struct cli *c, const struct opts *o, bool is_config,
-                          const char *name);
-
-/* Call this before a new revision. It warns in the same way.
- *   ERR_REFUSED  the key is empty, and the newest revision is signed */
-ERR_RESULT enum err signer_check_revision(struct cli *c, const struct opts *o,
-                                          const char *name, struct errmsg *em);
+/* Call these before a new revision or version. An existing version passes, because adding it again
+ * cannot change its content. Errors are those of api_call(), and:
+ *   ERR_REFUSED  signer_is_undecided(), and a revision or version of `name` is signed */
+ERR_RESULT enum err signer_check_config(struct cli *c, const struct opts *o,
+                                        const char *name, struct errmsg *em);
+ERR_RESULT enum err signer_check_image(struct cli *c, const struct opts *o,
+                                       const char *name, const char *version,
+                                       struct errmsg *em);
 
 /* Is the open file a key file with this signer's key, and without a password? */
 bool signer_is_key_file(const struct signer *s, int fd);

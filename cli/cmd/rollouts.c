@@ -110,13 +110,15 @@ static void add_next_steps(const json_t *rollout, struct errmsg *em)
 {
     const char *name = api_str(rollout, "name");
     bool is_paused = api_flag(rollout, "paused");
+    bool has_failed =
+        has(rollout, "state", "failed") ||
+        (has(rollout, "outcome", "impossible") && count(rollout, "failed") > 0);
 
     if (has(rollout, "kind", "image") && is_paused &&
         !has(rollout, "outcome", "impossible"))
         err_set(em, "%s\nTo continue: firn images rollout %s:%s --resume",
                 em->text, name, api_str(rollout, "channel"));
-    if (!has(rollout, "kind", "config") ||
-        !(is_paused || has(rollout, "state", "failed")))
+    if (!has(rollout, "kind", "config") || !(is_paused || has_failed))
         return;
     if (api_flag(rollout, "staged"))
         err_set(em, "%s\nTo continue:  firn publish --resume %s", em->text,
@@ -360,21 +362,41 @@ static void add_continuation(const json_t *rollout, struct errmsg *em)
                 *em->text != '\0' ? "\n" : "");
 }
 
-enum err rollout_wait(struct cli *c, const struct path *path,
-                      struct rollout_wait *w, struct errmsg *em)
+enum err rollout_poll(struct cli *c, const struct path *path,
+                      struct rollout_wait *w, json_t **out, struct errmsg *em)
 {
-    json_auto_t *rollout = NULL;
     path_auto_t p = {0};
     enum err e;
 
+    *out = NULL;
     path_copy(&p, path);
     path_query(&p, "allow_offline", w->allows_offline ? "true" : NULL);
     path_query(&p, "tolerate", w->tolerate);
-    e = poll_rollout(c, &p, w, &rollout, em);
+    e = poll_rollout(c, &p, w, out, em);
     if (e == ERR_CANCELLED)
-        add_continuation(rollout, em);
-    if (e != ERR_OK)
-        return e;
+        add_continuation(*out, em);
+    return e;
+}
+
+static bool has_absent_follower(const json_t *rollout)
+{
+    const json_t *target;
+    size_t i;
+
+    json_array_foreach(json_object_get(rollout, "targets"), i, target)
+    {
+        if (!has(target, "state", "done") &&
+            (has(target, "state", "offline") || api_flag(target, "stopped")))
+            return has(rollout, "kind", "config");
+    }
+    return false;
+}
+
+enum err rollout_conclude(const struct cli *c, const json_t *rollout,
+                          const struct rollout_wait *w, struct errmsg *em)
+{
+    enum err e;
+
     if (has(rollout, "outcome", "success")) {
         note_success(c, rollout);
         return ERR_OK;
@@ -388,6 +410,11 @@ enum err rollout_wait(struct cli *c, const struct path *path,
     if (e == ERR_TIMEOUT && count(rollout, "offline") > 0 && !w->allows_offline)
         err_set(em, "%s\n--allow-offline does not wait for offline targets.",
                 em->text);
+    if (e == ERR_TIMEOUT && has_absent_follower(rollout))
+        err_append(em,
+                   "\nIf a follower will not return, remove it with `firn "
+                   "publish --forget %s NODE`.",
+                   api_str(rollout, "name"));
     if (count(rollout, "done") > 0 &&
         count(rollout, "offline") + count(rollout, "failed") > 0 &&
         !api_flag(rollout, "staged"))
@@ -397,4 +424,13 @@ enum err rollout_wait(struct cli *c, const struct path *path,
                 em->text, api_u64(rollout, "tolerated", 0));
     add_next_steps(rollout, em);
     return e;
+}
+
+enum err rollout_wait(struct cli *c, const struct path *path,
+                      struct rollout_wait *w, struct errmsg *em)
+{
+    json_auto_t *rollout = NULL;
+    enum err e = rollout_poll(c, path, w, &rollout, em);
+
+    return e == ERR_OK ? rollout_conclude(c, rollout, w, em) : e;
 }

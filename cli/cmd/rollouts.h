@@ -40,3 +40,12 @@ ERR_RESULT enum err rollout_wait_start(const struct opts *o,
  *   ERR_TIMEOUT, ERR_CANCELLED */
 ERR_RESULT enum err rollout_wait(struct cli *c, const struct path *path,
                                  struct rollout_wait *w, struct errmsg *em);
+
+/* The two steps of rollout_wait(). The first also succeeds at the timeout. It returns the latest
+ * status, which the caller releases even after an error. */
+ERR_RESULT enum err rollout_poll(struct cli *c, const struct path *path,
+                                 struct rollout_wait *w, json_t **out,
+                                 struct errmsg *em);
+ERR_RESULT enum err rollout_conclude(const struct cli *c, const json_t *rollout,
+                                     const struct rollout_wait *w,
+                                     struct errmsg *em);

@@ -392,9 +392,9 @@ ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
          "statement stages settle stage_timeout tolerate",
          BODY_STREAM, SCOPE_CONFIGS_PUBLISH, handle_config_put,
          .rule = RULE_BY_PATH, .consumer_cannot = "change configurations")
-ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "", BODY_NONE,
-         SCOPE_CONFIGS_PUBLISH, handle_config_delete, .rule = RULE_BY_PATH,
-         .consumer_cannot = "change configurations")
+ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "force",
+         BODY_NONE, SCOPE_CONFIGS_PUBLISH, handle_config_delete,
+         .rule = RULE_BY_PATH, .consumer_cannot = "change configurations")
 ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration",
          "wait stages settle stage_timeout tolerate", BODY_JSON_OPTIONAL,
          SCOPE_CONFIGS_PUBLISH, handle_config_rollback, .rule = RULE_BY_PATH,

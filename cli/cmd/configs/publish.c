@@ -99,7 +99,7 @@ static enum err print_revision(const struct cli *c, const json_t *v,
 
 static void add_plan(struct path *p, const struct opts *o)
 {
-    if (!publish_is_strict(o))
+    if (!publish_has_plan(o))
         return;
     path_query(p, "tolerate", opts_value(o, "tolerate"));
     path_query(p, "stages", opts_value(o, "stages"));
@@ -140,7 +140,7 @@ static enum err make_revision(struct cli *c, const struct opts *o,
         cli_note(c, "Warning: no other member has a replica yet. If this node "
                     "is lost, so is the revision.");
     *out = published_read(v);
-    if (e == ERR_OK && publish_is_strict(o))
+    if (e == ERR_OK && publish_has_plan(o))
         publish_warn(c, o);
     if (e == ERR_OK && opts_has(o, "stages"))
         warn_of_stages(c, opts_value(o, "stages"));
@@ -269,7 +269,7 @@ static enum err publish_path(struct cli *c, const struct opts *o,
     enum err e = publish_tree_read(c, opts_arg(o, 1), o, &list, em);
 
     if (e == ERR_OK)
-        e = signer_check_revision(c, o, opts_arg(o, 0), em);
+        e = signer_check_config(c, o, opts_arg(o, 0), em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
@@ -296,7 +296,7 @@ static enum err format_rollback(struct cli *c, const struct opts *o,
         err_set(em, "the message must be UTF-8");
         return ERR_INVALID;
     }
-    e = signer_check_revision(c, o, opts_arg(o, 0), em);
+    e = signer_check_config(c, o, opts_arg(o, 0), em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK && signer != NULL)
@@ -345,6 +345,7 @@ static enum err publish_delete(struct cli *c, const struct opts *o,
     enum err e;
 
     start_path(&p, o, "");
+    path_query(&p, "force", opts_has(o, "force") ? "true" : NULL);
     e = send_change(
         c, o, (struct http_request){.method = "DELETE", .path = path_text(&p)},
         NULL, em);
@@ -368,6 +369,7 @@ static const struct opt publish_options[] = {
     {"checksum", 0, NULL, OPT_NOTHING, "also read files that seem unchanged"},
     SIGNER_OPT_SIGN,
     SIGNER_OPT_EXPIRES,
+    SIGNER_OPT_UNSIGNED,
     {"if-revision", 0, "N", OPT_NOTHING,
      "fail unless N is the current revision; 0: a new name"},
     {"stages", 0, "SIZES", OPT_NOTHING,
@@ -386,6 +388,7 @@ static const struct opt publish_options[] = {
     {"resume", 0, NULL, OPT_NOTHING, "continue after a pause or a halt"},
     {"list", 0, NULL, OPT_NOTHING, "list all configurations"},
     {"delete", 0, NULL, OPT_NOTHING, "delete the configuration"},
+    {"force", 0, NULL, OPT_NOTHING, "delete it even if followers run"},
     {"forget", 0, NULL, OPT_NOTHING,
      "drop a follower from the status and the release"},
     {0},
@@ -405,14 +408,15 @@ static const struct publish_action {
      publish_pause},
     {"history", "--history NAME", 1, 1, "", publish_history},
     {"rollback", "--rollback NAME [REVISION]", 1, 2,
-     "message sign expires if-revision stages settle wait timeout "
+     "message sign expires unsigned if-revision stages settle wait timeout "
      "tolerate allow-offline",
      publish_rollback},
     {"list", "--list", 0, 0, "", publish_list},
-    {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
+    {"delete", "--delete NAME", 1, 1, "if-revision force", publish_delete},
     {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
     {NULL, "NAME PATH", 2, 2,
-     "message exclude exclude-from links checksum sign expires if-revision "
+     "message exclude exclude-from links checksum sign expires unsigned "
+     "if-revision "
      "stages settle wait timeout tolerate allow-offline",
      publish_path},
 };
@@ -485,10 +489,13 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
             return ERR_INVALID;
         }
     }
-    if (strstr(a->allows, "stages") != NULL && !opts_has(o, "stages") &&
-        (opts_has(o, "settle") ||
-         (opts_has(o, "allow-offline") && !publish_is_strict(o)))) {
-        err_set(em, "--settle and --allow-offline need --stages.");
+    if (opts_has(o, "settle") && !opts_has(o, "stages")) {
+        err_set(em, "--settle needs --stages.");
+        return ERR_INVALID;
+    }
+    if (strstr(a->allows, "stages") != NULL && opts_has(o, "allow-offline") &&
+        !opts_has(o, "wait") && !publish_has_plan(o)) {
+        err_set(em, "--allow-offline needs --wait.");
         return ERR_INVALID;
     }
     if (opts_args(o) > 0 && *opts_arg(o, 0) == '\0') {
@@ -514,11 +521,11 @@ const struct cmd publish_commands[] = {
          "revision, but\n"
          "followers that have failed try again at once.\n"
          "\n"
-         "With --wait, the command also waits for the followers on online "
-         "nodes,\n"
-         "except those that run with --once. It exits with 1 if one of them "
-         "fails,\n"
-         "and with 6 after --timeout.\n"
+         "With --wait, the command also waits for all followers, except those "
+         "that\n"
+         "run with --once. It exits with 1 if a follower fails, and with 6 "
+         "after\n"
+         "--timeout, as when a host is offline.\n"
          "\n"
          "With --stages, the cluster offers the revision to a few hosts at a "
          "time. A\n"
@@ -528,9 +535,7 @@ const struct cmd publish_commands[] = {
          "for\n"
          "--settle; see `firn follow --health`. A failure halts the rollout, "
          "and so\n"
-         "does a stage that exceeds --timeout (5m). --wait then succeeds only "
-         "if all\n"
-         "running followers have the revision, including the offline ones.\n"
+         "does a stage that exceeds --timeout (5m).\n"
          "\n"
          "--tolerate lets the release finish without some hosts that have "
          "failed,\n"
@@ -549,7 +554,9 @@ const struct cmd publish_commands[] = {
          "that no longer runs, or that the present release should skip.\n"
          "\n"
          "With --sign, unchanged content gets a new signature, and --rollback\n"
-         "accepts only a revision that has a trusted signature.\n"
+         "accepts only a revision that has a trusted signature. If a revision "
+         "in the\n"
+         "history is signed, publishing needs a key or --unsigned.\n"
          "\n"
          "Publishing needs a cluster, and the scope configs:publish.",
      .options = publish_options,

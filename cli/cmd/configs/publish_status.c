@@ -7,16 +7,12 @@
 #include "base/clock.h"
 #include "cli/client/signer.h"
 #include "cli/client/watch.h"
-#include "cli/cmd/configs/follow_drift.h"
 #include "cli/cmd/rollouts.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
 #define DEFAULT_TIMEOUT_S 60
-#define NAMED_MAX 5
-#define POLL_FIRST_MS 50
-#define POLL_MAX_MS 900
 
 /* ---- tables ---- */
 
@@ -338,30 +334,6 @@ static enum err print_followers(const struct cli *c, const json_t *list)
     return ERR_OK;
 }
 
-/* A wait ignores these followers, so it names them even with --quiet. */
-static void warn_ignored(const json_t *list)
-{
-    struct errmsg names = {0};
-    const json_t *item;
-    size_t i, count = 0;
-
-    json_array_foreach(json_object_get(list, "items"), i, item)
-    {
-        const char *state = counted_state(item);
-        bool is_once = strcmp(state, "once") == 0;
-
-        if ((is_once || strcmp(state, "offline") == 0 ||
-             strcmp(state, "forgotten") == 0) &&
-            ++count <= NAMED_MAX)
-            err_set(&names, "%s%s%.40s (%s)", names.text, count > 1 ? ", " : "",
-                    node_label(item), is_once ? "--once" : state);
-    }
-    if (count > NAMED_MAX)
-        err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
-    if (count > 0)
-        cli_warn("the command has not waited for %s.", names.text);
-}
-
 static void note_summary(const struct cli *c, const char *name,
                          const json_t *list)
 {
@@ -403,7 +375,7 @@ struct published published_read(const json_t *v)
     return p;
 }
 
-bool publish_is_strict(const struct opts *o)
+bool publish_has_plan(const struct opts *o)
 {
     return opts_has(o, "stages") || opts_has(o, "tolerate");
 }
@@ -424,185 +396,8 @@ static void start_rollout_path(struct path *p, const struct opts *o,
     path_query(p, "hash", *own->hash != '\0' ? own->hash : NULL);
 }
 
-/* The wait without --stages and --tolerate. It ignores offline followers, and the absence of followers. */
-struct lenient_wait {
-    const struct published *own;
-    json_t *list;    /* the followers */
-    json_t *rollout; /* NULL for a revision without a release */
-};
-
-static bool has_outcome(const struct lenient_wait *w, const char *outcome)
-{
-    return strcmp(api_str(w->rollout, "outcome"), outcome) == 0;
-}
-
-static bool is_replaced(const struct lenient_wait *w)
-{
-    struct published now = published_read(w->rollout);
-
-    return api_flag(w->rollout, "confirmed") &&
-           (now.revision != w->own->revision ||
-            strcmp(now.hash, w->own->hash) != 0);
-}
-
-/* Has the cluster yet to confirm what the followers have reported? */
-static bool is_unproven(const struct lenient_wait *w)
-{
-    const char *state =
-        api_str(json_object_get(w->rollout, "release"), "state");
-
-    return has_outcome(w, "open") &&
-           (!api_flag(w->rollout, "confirmed") ||
-            strcmp(state, "running") == 0 || strcmp(state, "halted") == 0);
-}
-
-static enum err read_followers(struct cli *c, const struct opts *o,
-                               struct lenient_wait *w, struct errmsg *em)
-{
-    path_auto_t p = {0};
-    enum err e;
-
-    json_decref(w->list);
-    json_decref(w->rollout);
-    w->list = w->rollout = NULL;
-    e = get_list(c, opts_arg(o, 0), "/followers", &w->list, em);
-    start_rollout_path(&p, o, w->own);
-    path_query(&p, "allow_offline", "true");
-    path_query(&p, "tolerate", "0");
-    return e == ERR_OK && *w->own->hash != '\0'
-               ? api_call(c, "GET", path_text(&p), NULL, &w->rollout, em)
-               : e;
-}
-
-static enum err poll_followers(struct cli *c, const struct opts *o,
-                               unsigned timeout_s, struct lenient_wait *w,
-                               struct errmsg *em)
-{
-    struct watch watch = {.c = c,
-                          .limit = WATCH_DEADLINE,
-                          .deadline_ms =
-                              clock_mono_ms() + (uint64_t)timeout_s * 1000,
-                          .warns_if_stale = true};
-    enum err e;
-
-    /* With --status, no earlier request has shown that the node exists. */
-    if (w->own->revision == 0) {
-        watch.limit = WATCH_FIRST_ERROR;
-        watch.needs_first_response = true;
-    }
-    do {
-        e = read_followers(c, o, w, em);
-        if (e == ERR_OK &&
-            (is_replaced(w) ||
-             (count_state(w->list, "pending") == 0 && !is_unproven(w))))
-            break;
-        if (watch.interval_ms < POLL_MAX_MS)
-            watch.interval_ms += POLL_FIRST_MS;
-    } while (watch_next(&watch, &e, em));
-    return e;
-}
-
-/* The latest earlier revision that a failed follower still has, if the history has it too and no
- * rollback has undone it; else 0. */
-static uint64_t hint_fallback(struct cli *c, const char *name,
-                              const json_t *list)
-{
-    uint64_t current = api_u64(list, "revision", 0), best = 0;
-    json_auto_t *history = NULL;
-    const json_t *item;
-    size_t i, kept = 0;
-
-    json_array_foreach(json_object_get(list, "items"), i, item)
-    {
-        uint64_t has = api_u64(item, "revision", 0);
-
-        if (strcmp(api_str(item, "state"), "failed") == 0 && has < current &&
-            has > best &&
-            strstr(api_str(item, "error"), FOLLOW_UNDO_ADVICE) == NULL)
-            best = has;
-    }
-    if (best == 0 || get_list(c, name, "/revisions", &history, NULL) != ERR_OK)
-        return 0;
-    json_array_foreach(json_object_get(history, "items"), i, item)
-    {
-        kept += api_u64(item, "revision", 0) == best &&
-                !api_flag(item, "rolled_back");
-    }
-    return kept > 0 ? best : 0;
-}
-
-static enum err judge(struct cli *c, const char *name, const json_t *list,
-                      struct errmsg *em)
-{
-    size_t failed = count_state(list, "failed");
-    size_t pending = count_state(list, "pending");
-
-    if (failed > 0) {
-        uint64_t fallback = hint_fallback(c, name, list);
-
-        err_set(em, "Revision %" PRIu64 " of %s failed on %zu %s.",
-                api_u64(list, "revision", 0), name, failed,
-                failed == 1 ? "follower" : "followers");
-        if (fallback != 0)
-            err_set(em,
-                    "%s\n`firn publish --rollback %s %" PRIu64 "` returns to "
-                    "the revision that a failed follower still has.",
-                    em->text, name, fallback);
-        return ERR_CONFLICT;
-    }
-    if (pending == 0)
-        return ERR_OK;
-    err_set(em,
-            "%zu %s not applied revision %" PRIu64 " of %s in time.\nIf a "
-            "follower no longer runs, remove it with `firn publish --forget %s "
-            "NODE`.",
-            pending, pending == 1 ? "follower has" : "followers have",
-            api_u64(list, "revision", 0), name, name);
-    return ERR_TIMEOUT;
-}
-
-/* The rollout was read after the list, so it can know of a later failure. */
-static enum err judge_release(const struct lenient_wait *w, struct errmsg *em)
-{
-    bool has_failed =
-        has_outcome(w, "impossible") &&
-        (is_replaced(w) ||
-         api_u64(json_object_get(w->rollout, "counts"), "failed", 0) > 0);
-
-    if (!has_failed && !is_unproven(w))
-        return ERR_OK;
-    err_set(em, "%s%s", has_failed ? "" : "The wait has timed out. ",
-            api_str(w->rollout, "message"));
-    return has_failed ? ERR_CONFLICT : ERR_TIMEOUT;
-}
-
-static enum err wait_leniently(struct cli *c, const struct opts *o,
-                               const struct published *own, struct errmsg *em)
-{
-    const char *name = opts_arg(o, 0);
-    struct lenient_wait w = {own};
-    unsigned timeout_s;
-    enum err e = publish_timeout(o, &timeout_s, em);
-
-    if (e == ERR_OK)
-        e = poll_followers(c, o, timeout_s, &w, em);
-    if (e == ERR_OK && !is_replaced(&w)) {
-        if (opts_has(o, "status") ||
-            count_state(w.list, "failed") + count_state(w.list, "pending") > 0)
-            e = print_followers(c, w.list);
-        note_summary(c, name, w.list);
-        warn_ignored(w.list);
-        if (e == ERR_OK)
-            e = judge(c, name, w.list, em);
-    }
-    if (e == ERR_OK)
-        e = judge_release(&w, em);
-    json_decref(w.list);
-    json_decref(w.rollout);
-    return e;
-}
-
-static enum err wait_strictly(struct cli *c, const struct opts *o,
+/* The wait for stages or with a tolerance. It leaves time for any number of stages, and needs a target. */
+static enum err wait_for_plan(struct cli *c, const struct opts *o,
                               const struct published *own, struct errmsg *em)
 {
     struct rollout_wait wait;
@@ -616,11 +411,73 @@ static enum err wait_strictly(struct cli *c, const struct opts *o,
     return e == ERR_OK ? rollout_wait(c, &p, &wait, em) : e;
 }
 
+/* Is `own` certainly the newest release, and without a follower that runs continuously? */
+static bool lacks_targets(const json_t *rollout, const struct published *own)
+{
+    struct published newest = published_read(rollout);
+
+    return api_flag(rollout, "confirmed") && !api_flag(rollout, "cut_off") &&
+           json_array_size(json_object_get(rollout, "targets")) == 0 &&
+           newest.revision == own->revision &&
+           strcmp(newest.hash, own->hash) == 0;
+}
+
+/* A follower with --once is not a target, so nobody waits for it. A failure that it has already
+ * reported still counts. */
+static enum err check_once(const json_t *list, const struct published *own,
+                           struct errmsg *em)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        const char *error = api_str(item, "error");
+
+        if (!runs_once(item) || strcmp(counted_state(item), "failed") != 0 ||
+            api_u64(item, "failed_revision", 0) != own->revision)
+            continue;
+        err_set(em, "Revision %" PRIu64 " has failed on %s: %.*s",
+                own->revision, node_label(item), (int)strcspn(error, "\n"),
+                error);
+        return ERR_CONFLICT;
+    }
+    return ERR_OK;
+}
+
+/* The wait for a revision that all hosts get at once. It succeeds without any target, because a first
+ * revision precedes its followers, and cron may run them all. */
+static enum err wait_for_all(struct cli *c, const struct opts *o,
+                             const struct published *own, struct errmsg *em)
+{
+    struct rollout_wait wait = {.has_timeout = true,
+                                .allows_offline = opts_has(o, "allow-offline"),
+                                .tolerate = "0"};
+    json_auto_t *rollout = NULL, *list = NULL;
+    path_auto_t p = {0};
+    enum err e = publish_timeout(o, &wait.timeout_s, em);
+
+    wait.end_ms = clock_mono_ms() + wait.timeout_s * UINT64_C(1000);
+    start_rollout_path(&p, o, own);
+    if (e == ERR_OK)
+        e = rollout_poll(c, &p, &wait, &rollout, em);
+    if (e == ERR_OK &&
+        (opts_has(o, "status") || api_u64(rollout, "ignored", 0) > 0))
+        e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
+    if (e == ERR_OK && opts_has(o, "status"))
+        e = print_followers(c, list);
+    if (e == ERR_OK && lacks_targets(rollout, own))
+        note_summary(c, opts_arg(o, 0), list);
+    else if (e == ERR_OK)
+        e = rollout_conclude(c, rollout, &wait, em);
+    return e == ERR_OK ? check_once(list, own, em) : e;
+}
+
 enum err publish_wait(struct cli *c, const struct opts *o,
                       const struct published *own, struct errmsg *em)
 {
-    return publish_is_strict(o) ? wait_strictly(c, o, own, em)
-                                : wait_leniently(c, o, own, em);
+    return publish_has_plan(o) ? wait_for_plan(c, o, own, em)
+                               : wait_for_all(c, o, own, em);
 }
 
 /* ---- stages ---- */
@@ -641,7 +498,7 @@ enum err publish_pause(struct cli *c, const struct opts *o, struct errmsg *em)
         return e;
     own = published_read(rollout);
     if (opts_has(o, "wait"))
-        return wait_strictly(c, o, &own, em);
+        return wait_for_plan(c, o, &own, em);
     if (c->json)
         return cli_print_json(rollout);
     rollout_note_summary(c, rollout);
@@ -713,7 +570,7 @@ static enum err wait_for_newest(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     own = published_read(rollout);
-    return api_flag(rollout, "staged") ? wait_strictly(c, o, &own, em)
+    return api_flag(rollout, "staged") ? wait_for_plan(c, o, &own, em)
                                        : publish_wait(c, o, &own, em);
 }
 

@@ -21,8 +21,8 @@ struct published {
 /* `v` is a configuration or a rollout, or NULL. */
 struct published published_read(const json_t *v);
 
-/* Do the options ask for a wait that counts offline hosts? */
-bool publish_is_strict(const struct opts *o);
+/* Do the options give the release stages or a tolerance? */
+bool publish_has_plan(const struct opts *o);
 
 /* Print the node's warnings about the newest release. */
 void publish_warn(const struct cli *c, const struct opts *o);

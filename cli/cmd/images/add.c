@@ -803,36 +803,6 @@ static enum err add_image(struct cli *c, const struct opts *o,
     return e == ERR_OK ? put_hash(c, o, w, out, em) : e;
 }
 
-/* Any release takes precedence over a prerelease. */
-static bool becomes_latest(const char *version, const char *latest)
-{
-    bool is_prerelease = image_version_is_prerelease(version);
-
-    return is_prerelease == image_version_is_prerelease(latest)
-               ? image_version_compare(version, latest) >= 0
-               : !is_prerelease;
-}
-
-/* A new version replaces content only under the name `latest`. */
-static enum err check_unsigned(struct cli *c, const struct opts *o,
-                               const struct image_ref *ref, struct errmsg *em)
-{
-    struct image_ref any = *ref;
-    json_auto_t *latest = NULL;
-    enum err e = ERR_OK;
-
-    any.version[0] = '\0';
-    if (signer_has_empty_key(o))
-        e = image_query(c, &any, &latest, em);
-    if (e != ERR_OK && !api_is_absent(c, e, API_ABSENT("image_not_found"), em))
-        return e;
-    if (json_array_size(json_object_get(latest, "signatures")) > 0 &&
-        becomes_latest(ref->version, api_str(latest, "version")))
-        return signer_refuse_empty_key(ref->name, em);
-    signer_warn_unsigned(c, o, false, ref->name);
-    return ERR_OK;
-}
-
 enum err image_add_derived(struct cli *c, const struct opts *o,
                            const struct image_derived *d, struct errmsg *em)
 {
@@ -844,7 +814,7 @@ enum err image_add_derived(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
-        e = check_unsigned(c, o, &w.ref, em);
+        e = signer_check_image(c, o, w.ref.name, w.ref.version, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)
@@ -992,7 +962,7 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
-        e = check_unsigned(c, o, &w.ref, em);
+        e = signer_check_image(c, o, w.ref.name, w.ref.version, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)

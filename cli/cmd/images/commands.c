@@ -15,6 +15,7 @@ static const struct opt add_options[] = {
      "additional metadata; can be repeated"},
     {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
     SIGNER_OPT_SIGN,
+    SIGNER_OPT_UNSIGNED,
     {"checksum", 0, "SUM", OPT_NOTHING,
      "SHA-256 or SHA-512 of a URL, or its sums file"},
     IMPORT_OPTIONS,
@@ -37,6 +38,7 @@ static const struct opt commit_options[] = {
      "add or replace a label; can be repeated"},
     {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
     SIGNER_OPT_SIGN,
+    SIGNER_OPT_UNSIGNED,
     {0},
 };
 
@@ -81,6 +83,7 @@ static const struct opt promote_options[] = {
      "fail unless the channel now points at VERSION"},
     SIGNER_OPT_SIGN,
     SIGNER_OPT_EXPIRES,
+    SIGNER_OPT_UNSIGNED,
     {"wait", 0, NULL, OPT_NOTHING,
      "then wait until the rollout's targets have it"},
     {"preload", 0, NULL, OPT_NOTHING,

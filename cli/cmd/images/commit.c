@@ -102,7 +102,7 @@ static enum err find_base(struct commit *m, bool is_signed)
         err_set(
             m->em,
             "The overlay names %s without its hash, and that version has no "
-            "trusted signature.\nCommit without a key, check the result, and "
+            "trusted signature.\nCommit with --unsigned, check the result, and "
             "then use `firn images sign`.",
             m->base_ref);
         return ERR_REFUSED;

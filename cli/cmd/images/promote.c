@@ -132,25 +132,28 @@ static enum err put_signed(struct cli *c, const struct signer *signer,
     }
 }
 
-/* Only the refusal of an empty key precedes a move. The warning is the node's. */
-static enum err open_signer(struct cli *c, const struct opts *o,
-                            const char *name, const char *channel,
-                            struct signer **out, struct errmsg *em)
+/* The node predicts whether hosts would ignore the move. */
+static enum err check_unsigned(struct cli *c, const struct opts *o,
+                               const char *name, const char *version,
+                               const char *channel, struct errmsg *em)
 {
-    json_auto_t *now = NULL;
+    json_auto_t *image = NULL;
     path_auto_t p = {0};
-    enum err e = ERR_OK;
+    const json_t *item;
+    enum err e;
+    size_t i;
 
-    image_path(&p, name, channel, "");
-    if (signer_has_empty_key(o))
-        e = api_call(c, "GET", path_text(&p), NULL, &now, em);
-    if (e != ERR_OK && e != ERR_NOT_FOUND)
-        return e;
-    c->problem[0] = '\0';
-    *em = (struct errmsg){0};
-    return image_signed_channel(now, channel) != NULL
-               ? signer_refuse_empty_key(name, em)
-               : signer_open(c, o, out, em);
+    if (!signer_is_undecided(o))
+        return ERR_OK;
+    image_path(&p, name, version, "");
+    path_query(&p, "channel", channel);
+    e = api_call(c, "GET", path_text(&p), NULL, &image, em);
+    json_array_foreach(json_object_get(image, "warnings"), i, item)
+    {
+        if (strcmp(api_str(item, "code"), "unsigned_move") == 0)
+            return signer_refuse_unsigned(name, em);
+    }
+    return e;
 }
 
 /* `moved` is the response to a move. */
@@ -161,12 +164,8 @@ static void print_warnings(const json_t *moved)
 
     json_array_foreach(warnings, i, item)
     {
-        const char *code = api_str(item, "code");
-
         cli_warn("%s%s", api_str(item, "text"),
-                 strcmp(code, "unsigned_move") == 0
-                     ? " Give the key with --sign or " SIGNER_ENV "."
-                 : strcmp(code, "few_replicas") == 0
+                 strcmp(api_str(item, "code"), "few_replicas") == 0
                      ? " To add replicas, use `firn images copies`."
                      : "");
     }
@@ -355,6 +354,8 @@ static enum err move_channel(struct cli *c, const struct opts *o,
     path_auto_t rule = {0}, p = {0};
     enum err e = check_wait_options(o, em);
 
+    if (e == ERR_OK)
+        e = check_unsigned(c, o, ref->name, version, channel, em);
     if (e != ERR_OK || !(preloads || opts_has(o, "wait")))
         return e != ERR_OK
                    ? e
@@ -408,7 +409,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_ref_check(channel, em);
     if (e == ERR_OK)
-        e = open_signer(c, o, ref.name, channel, &signer, em);
+        e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK && *ref.version == '\0' && signer != NULL) {
@@ -494,33 +495,25 @@ static enum err query_previous(struct cli *c, const struct image_ref *target,
 /* Any member can write the history, so only a signature proves that `image` was a target. */
 static enum err check_signing(const struct signer *signer,
                               const struct image_ref *ref,
-                              const json_t *current, const json_t *previous,
-                              const json_t *image, struct errmsg *em)
+                              const json_t *previous, const json_t *image,
+                              struct errmsg *em)
 {
     struct statement s = channel_statement(ref, ref->version, image, previous);
 
-    if (signer == NULL &&
-        (image_signed_channel(current, ref->version) != NULL ||
-         json_object_get(previous, "signatures") != NULL))
-        err_set(em,
-                "The channel %s is signed, so hosts would ignore an unsigned "
-                "rollback. Give the key with --sign.",
-                ref->version);
-    else if (signer != NULL && !signer_recognizes(signer, &s, previous))
-        err_set(em,
-                "The move of %s to %s is signed neither by this key nor by one "
-                "that the node trusts, so any member may have chosen that "
-                "version. Promote the version that you want instead.",
-                ref->version, s.version);
-    else
+    if (signer_recognizes(signer, &s, previous))
         return ERR_OK;
+    err_set(em,
+            "The move of %s to %s is signed neither by this key nor by one "
+            "that the node trusts, so any member may have chosen that "
+            "version. Promote the version that you want instead.",
+            ref->version, s.version);
     return ERR_REFUSED;
 }
 
 static enum err roll_back(struct cli *c, const struct opts *o,
                           const struct signer *signer,
-                          const struct image_ref *ref, const json_t *current,
-                          const char *from, struct errmsg *em)
+                          const struct image_ref *ref, const char *from,
+                          struct errmsg *em)
 {
     json_auto_t *history = NULL, *image = NULL;
     struct image_ref target = *ref;
@@ -536,8 +529,8 @@ static enum err roll_back(struct cli *c, const struct opts *o,
              api_str(previous, "version"));
     if (e == ERR_OK)
         e = query_previous(c, &target, previous, &image, em);
-    if (e == ERR_OK)
-        e = check_signing(signer, ref, current, previous, image, em);
+    if (e == ERR_OK && signer != NULL)
+        e = check_signing(signer, ref, previous, image, em);
     if (e == ERR_OK)
         e = move_channel(c, o, signer, &target, image, ref->version, etag, em);
     return e;
@@ -579,7 +572,7 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = ERR_INVALID;
     }
     if (e == ERR_OK)
-        e = open_signer(c, o, ref.name, ref.version, &signer, em);
+        e = signer_open(c, o, &signer, em);
     if (e == ERR_OK && from == NULL) {
         image_path(&rule, ref.name, ref.version, "/rollout");
         e = find_preload(c, &rule, UINT64_MAX, true, &preload, em);
@@ -591,7 +584,7 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = cancel_preload(c, &rule, &ref, preload.version,
                            api_str(current, "version"), em);
     else if (e == ERR_OK)
-        e = roll_back(c, o, signer, &ref, current,
+        e = roll_back(c, o, signer, &ref,
                       from != NULL ? from : api_str(current, "version"), em);
     signer_close(signer);
     return cli_result(e, em, "images rollback %s", opts_arg(o, 0));

@@ -55,9 +55,11 @@ struct revision_job {
     struct config_revision revision;
     struct release_plan plan;
     bool wants_statement; /* and no change */
+    bool is_forced;       /* a deletion ignores running followers */
     /* ---- */
     struct statement statement;
     struct errmsg rejection; /* of the signature; "": none */
+    struct errmsg followers; /* that prevent a deletion; "": none */
     bool is_changed;
     bool is_settled; /* the wait for a replica has not timed out */
 };
@@ -280,13 +282,43 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
     return add_revision(x, record);
 }
 
+/* The follower of an offline host runs again when that host returns, unless the host is ephemeral. */
+static enum err check_followers(struct revision_job *j)
+{
+    const struct follower_list *l = &j->config.tally.list;
+    struct hosts *hosts = j->config.job.daemon->hosts;
+    const struct listed_follower *first = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < l->len; i++) {
+        const struct listed_follower *f = &l->at[i];
+
+        if (f->report.is_once || f->report.is_stopped ||
+            (hosts_get(hosts, &f->node).is_ephemeral &&
+             !hosts_is_online(hosts, &f->node)))
+            continue;
+        if (count++ == 0)
+            first = f;
+    }
+    if (first == NULL)
+        return ERR_OK;
+    err_set(&j->followers, "%s is in use by a follower on %s", j->config.name,
+            hosts_name(hosts, &first->node));
+    if (count > 1)
+        err_append(&j->followers, ", and by %zu more", count - 1);
+    return ERR_ACCESS;
+}
+
 static enum err clear_revisions(struct config_change *x,
                                 struct config_record *record)
 {
-    enum err e = check_condition(job_of(x));
+    struct revision_job *j = job_of(x);
+    enum err e = check_condition(j);
 
     if (e == ERR_OK && record->len == 0)
         e = ERR_NOT_FOUND;
+    if (e == ERR_OK && !j->is_forced)
+        e = check_followers(j);
     record->len = record->current = 0;
     record->release = (struct release){0};
     return e;
@@ -505,6 +537,10 @@ static void change_answered(struct call *c)
 
     if (j->config.job.err == ERR_AUTH && *j->rejection.text != '\0') {
         reply_signature_rejected(c, &j->statement, j->rejection.text);
+        return;
+    }
+    if (j->config.job.err == ERR_ACCESS && *j->followers.text != '\0') {
+        reply_problem(c, PROBLEM_CONFIG_FOLLOWED, "%s.", j->followers.text);
         return;
     }
     if (!config_job_succeeded(c))
@@ -814,6 +850,8 @@ void handle_config_rollback(struct call *c)
 
 void handle_config_delete(struct call *c)
 {
-    if (make_job(c, change_run, clear_revisions) != NULL)
+    struct revision_job *j = make_job(c, change_run, clear_revisions);
+
+    if (j != NULL && read_flag(c, "force", &j->is_forced))
         call_run_any(c, change_answered);
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { cellsOf, freedText, isProtected, isSignedChannel, latestOf, nextVersion, parentsOf, rollbackTargets }
+import { cellsOf, freedText, isProtected, isSignedImage, latestOf, nextVersion, parentsOf, rollbackTargets }
   from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
@@ -53,10 +53,11 @@ test('the parents end at a replaced version, and in a cycle', () => {
   assert.equal(parentsOf(versions[0], versions).length, 4);
 });
 
-test('a rollback to a signed move needs a key, even after an unsigned move', () => {
-  const history = [{ channel: 'stable', previous: { signatures: [{}] } }, { channel: 'edge', previous: {} }];
-  assert.ok(isSignedChannel('stable', [], history));
-  assert.ok(!isSignedChannel('edge', [], history));
+test('one signed version or channel makes an image signed', () => {
+  const unsigned = { signed_channels: [] };
+  assert.ok(isSignedImage([unsigned, { signatures: [{}] }]));
+  assert.ok(isSignedImage([unsigned, { signed_channels: [{}] }]));
+  assert.ok(!isSignedImage([unsigned, {}]));
 });
 
 test('the patterns of publishers protect names of their kind, in any case', () => {
@@ -363,15 +364,15 @@ test('the page Images', { skip: missing }, async (t) => {
     await confirm('Cancel');
     const other = await openPage(context, barn.url('/#/images/signed/1'));
     await other.getByText(`stable → 1, signed by ${ci.id} (unverified)`).waitFor();
-    // This node does not protect the name, so only the signed channel needs the key.
+    // This node does not protect the name, but a new channel of a signed image needs the key too.
     await other.getByRole('button', { name: 'Promote 0' }).click();
     await other.getByText('This action needs a signature').waitFor();
     await other.locator('dialog').getByLabel('Channel').fill('edge');
-    await other.getByText('signed was signed before, but this move is not.').waitFor();
-    await other.locator('dialog [type=submit]').waitFor();
+    await other.getByText('firn images promote signed:0 edge --sign KEYFILE').waitFor();
+    await other.locator('dialog [type=submit]').waitFor({ state: 'hidden' });
     await other.close();
     await barn.addImage('signed:2', 1000);
-    await barn.succeed(['images', 'promote', 'signed:2', 'stable']);
+    await barn.succeed(['images', 'promote', 'signed:2', 'stable', '--unsigned']);
     await page.getByText('This node refuses version 2, because it is not signed. Claimed writer: barn.').waitFor();
     await page.getByText('This node refuses a move of stable, because it is not signed.').waitFor();
   });

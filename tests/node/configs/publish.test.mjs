@@ -117,7 +117,7 @@ test('revisions: numbers, conditions, rollback and deletion', async () => {
   await expect(200, 'listConfigurations', CONFIGS);
 
   await report(nodes[1], 'web', { path: '/a', revision: 3 });
-  await expect(204, 'deleteConfiguration', path);
+  await expect(204, 'deleteConfiguration', `${path}?force=true`);
   await until('only the key with the last number remains', async () =>
     /^firn_keys_stored\{owner="firn"\} 1$/m.test((await node.call('GET', '/metrics')).body));
   await refused(404, 'config_not_found', 'deleteConfiguration', path);
@@ -205,7 +205,7 @@ test('the name of a single file makes no revision, but its mode does', async () 
   // The list counts the reports in this node's own keys, which can lag behind an acknowledged write.
   await untilEqual(async () => (await node.api('GET', '/configs')).items.find((it) => it.name === 'one').followers,
     { applied: 0, failed: 0, pending: 2, pending_once: 1, offline: 0 });
-  await node.api('DELETE', '/configs/one');
+  await node.api('DELETE', '/configs/one?force=true');
 });
 
 test('concurrent publishers get distinct numbers, and ten revisions remain', async () => {
@@ -294,22 +294,21 @@ test('repeated rollbacks go further back, and a failure names only a revision th
     await report(node, 'back', { path: '/a', revision, failed_revision: failed });
     const got = await node.cli(['publish', '--status', 'back', '--wait']);
     assert.equal(got.code, code.failed);
-    return /--rollback[^`]*/.exec(got.err)?.[0];
+    return /--rollback.*/.exec(got.err)?.[0];
   };
   await put(node, 'back', { a: '1' });
   assert.equal(await advice(null, 1), undefined);
   await report(node, 'back', { path: '/a', revision: 1 });
   for (const a of ['2', '3']) await put(node, 'back', { a });
-  assert.equal(await advice(1, 3), '--rollback back 1');
-  assert.equal(await advice(3, 3), undefined);
+  assert.equal(await advice(1, 3), '--rollback back 2');
   assert.match((await rollBack()).out, /revision 4 .* revision 2\./);
   assert.match((await rollBack()).out, /revision 5 .* revision 1\./);
   assert.match((await rollBack()).err, /no earlier revision/);
   assert.match((await rollBack('99')).err, /no revision 99\. See `firn publish --history back`\.\n$/);
-  await node.api('DELETE', '/configs/back');
+  await node.api('DELETE', '/configs/back?force=true');
   await put(node, 'back', { a: '6' });
   assert.equal(await advice(1, 6), undefined);
-  await node.api('DELETE', '/configs/back');
+  await node.api('DELETE', '/configs/back?force=true');
 });
 
 test('a rollback skips the revisions that every follower has rejected', async () => {
@@ -321,7 +320,7 @@ test('a rollback skips the revisions that every follower has rejected', async ()
   assert.deepEqual((await node.api('GET', '/configs/skip/revisions')).items.map(({ outcome }) => outcome),
     ['applied', 'rejected', 'partial', 'applied']);
   assert.match((await node.succeed(['publish', '--rollback', 'skip'])).out, /content of revision 2/);
-  await node.api('DELETE', '/configs/skip');
+  await node.api('DELETE', '/configs/skip?force=true');
 });
 
 test('times, order and the umask of a machine make no revision', async () => {
@@ -432,8 +431,8 @@ test('--status and --wait show what the followers report', async () => {
   await report(c, 'app', { path: '/etc/app', revision: 1, failed_revision: 2, error: 'line 3:\u001b bad\nend' });
   const failed = await waiting.done;
   assert.equal(failed.code, code.failed);
-  assert.match(failed.out, /\tfailed\t1\t.*\t\/etc\/app\tline 3: {2}bad/);
-  assert.match(failed.err, /Revision 2 of app failed on 1 follower[^]*`firn publish --rollback app 1`/);
+  assert.match(failed.err, /: line 3: {2}bad[^]*1 of 2 targets have revision 2 of app[^]*firn publish --rollback app 1/);
+  assert.match((await node.cli(['publish', '--status', 'app', '--wait'])).out, /\tfailed\t1\t.*\t\/etc\/app\tline 3: {2}bad/);
   assert.equal(await c.metric('firn_config_failures_total'), 1);
   const counts = (at) => Promise.all(['applied', 'failed', 'pending', 'pending_once']
     .map((state) => at.metric(`firn_config_followers\\{state="${state}"\\}`)));
@@ -458,6 +457,27 @@ test('--status and --wait show what the followers report', async () => {
   await untilCounts(c, '0,0,0,0');
   await node.succeed(['publish', '--forget', 'app', b.id]);
   assert.equal((await node.cli(['publish', '--status', 'app'])).out, '');
+});
+
+test('only a running follower is waited for, and protects its configuration', async () => {
+  const [, b] = nodes;
+  const [wait, remove] = [['publish', '--status', 'used', '--wait'], ['publish', '--delete', 'used']];
+  for (const a of ['1', '2']) await put(node, 'used', { a });
+  assert.match((await node.succeed(wait)).err, /No follower has reported/);
+  await report(b, 'used', { path: '/cron', once: true, revision: 1 });
+  assert.match((await node.succeed(wait)).err, /1 follower runs with --once/);
+  await report(b, 'used', { path: '/cron', once: true, revision: 1, failed_revision: 2, error: 'no space' });
+  await node.fails(wait, code.failed, /Revision 2 has failed on .*: no space/);
+
+  await report(b, 'used', { path: '/unit', revision: 2 });
+  await refused(409, 'config_followed', 'deleteConfiguration', `${CONFIGS}/used`);
+  assert.equal(await readAt(node, 'used'), '2');
+  await report(b, 'used', { path: '/unit', revision: 2, stopped: true });
+  await node.succeed(remove);
+  const { revision } = await put(node, 'used', { a: '3' });
+  await report(b, 'used', { path: '/other', revision });
+  await node.succeed([...remove, '--force']);
+  await refused(404, 'config_not_found', 'getConfiguration', `${CONFIGS}/used`);
 });
 
 test('a replica survives pruning, and is restored after a forced deletion', async () => {
@@ -505,7 +525,11 @@ test('content outlives its publisher, and stays readable without a majority', as
   assert.ok((await holdersOf('last', 2)).includes(spare));
   await until('the follower is offline', async () =>
     (await reader.api('GET', '/configs/last/followers')).items[0].state === 'offline');
-  await reader.succeed(['publish', '--status', 'last', '--wait']);
+  const wait = ['publish', '--status', 'last', '--wait'];
+  await reader.fails([...wait, '--timeout', '1'], code.timeout, /it is offline[^]*0 of 1 target has[^]*--allow-offline[^]*--forget last/);
+  await reader.fails(['publish', '--delete', 'last'], code.failed, /last is in use by a follower on [^]*--force/);
+  await report(reader, 'last', { path: '/a', revision: 2 });
+  await reader.succeed([...wait, '--allow-offline']);
 
   await Promise.all([spare.kill9(), third.kill9()]);
   // Without a leader, a node starts with the keys that it has saved.

@@ -65,29 +65,31 @@ function newSite(t, name) {
   };
 }
 
-test('an empty signing key does not replace signed content', async () => {
-  const options = { env: { FIRN_SIGNING_KEY: '' } };
+test('a signed name changes only with a key or --unsigned', async () => {
+  const empty = { env: { FIRN_SIGNING_KEY: '' } };
   const [dir, sign] = [folderOf({ a: 'unsigned' }), ['--sign', ci.file]];
+  const file = join(dir, 'a');
   for (const text of ['1', '2']) {
     await publish(member, 'job', text);
     await member.succeed(['images', 'add', `job:${text}`, join(folderOf({ a: text }), 'a'), ...sign]);
     await member.succeed(['images', 'promote', `job:${text}`, 'stable', ...sign]);
   }
-  for (const args of [['publish', 'job', dir], ['publish', '--rollback', 'job'], ['images', 'add', 'job:3', join(dir, 'a')],
-    ['images', 'promote', 'job:1', 'stable'], ['images', 'rollback', 'job:stable']])
-    await member.fails(args, code.failed, /FIRN_SIGNING_KEY is empty, but job was signed/, options);
+  const changes = [['publish', 'job', dir], ['publish', '--rollback', 'job'], ['images', 'add', 'job:3-rc1', file],
+    ['images', 'promote', 'job:1', 'testing'], ['images', 'rollback', 'job:stable']];
+  for (const args of changes) await member.fails(args, code.failed, /job was signed before[^]*pass --unsigned/);
+  await member.fails(changes[0], code.failed, /because FIRN_SIGNING_KEY is empty/, empty);
+  await member.fails([...changes[0], ...sign, '--unsigned'], code.usage, /either --sign or --unsigned/);
   assert.equal(await readAt(member, 'job'), '2');
-  assert.equal((await member.api('GET', '/images/job/stable')).version, '2');
+  const channels = async () => (await member.api('GET', '/images?name=job')).items.map((it) => `${it.version} ${it.channels.sort()}`);
+  assert.deepEqual(await channels(), ['1 ', '2 stable']);
+  await member.succeed(['publish', 'never-signed', dir], empty);
+  await member.succeed(['images', 'add', 'job:2', join(folderOf({ a: '2' }), 'a')]);
 
-  await member.succeed(['publish', 'never-signed', dir], options);
-  await member.succeed(['publish', 'job', dir]);
-
-  // These changes replace nothing that is signed.
-  for (const args of [['publish', 'job', folderOf({ a: 'again' })], ...['job:3-rc1', 'job:1.5'].flatMap((ref) =>
-    [['images', 'add', ref, join(dir, 'a')], ['images', 'promote', ref, 'testing']]), ['images', 'rollback', 'job:testing']])
-    assert.match((await member.succeed(args, options)).err, /warning: job was signed before/);
-  for (const [name, version] of Object.entries({ latest: '2', stable: '2', testing: '3-rc1' }))
-    assert.equal((await member.api('GET', `/images/job/${name}`)).version, version);
+  for (const args of changes) await member.succeed([...args, '--unsigned'], { env: { FIRN_SIGNING_KEY: ci.file } });
+  assert.deepEqual(await channels(), ['1 stable,testing', '2 ', '3-rc1 ']);
+  assert.deepEqual((await history(member, 'job')).map((it) => 'signatures' in it), [false, false, true, true]);
+  // The hosts still ignore unsigned revisions.
+  await member.fails(changes[0], code.failed, /job was signed before/);
 });
 
 test('an action of publish without its dashes creates no configuration', async () => {
@@ -111,7 +113,7 @@ test('a host applies and serves neither an unsigned nor a replayed revision, als
   assert.match((await untilReported('app', { failed_revision: 3, revision: 2, state: 'failed' })).error, /not signed/);
   await replay('app', old);
   assert.match((await untilReported('app', { failed_revision: 4 })).error, /counter \d+ is not above/);
-  await host.fails(['publish', '--status', 'app', '--wait'], code.failed, /Revision 4 of app is applied by 0 of 1[^]*Revision 4 of app failed on 1 follower/);
+  await host.fails(['publish', '--status', 'app', '--wait'], code.failed, /is not above[^]*0 of 1 target has revision 4 of app/);
   follower.kill();
   assert.match((await follower.done).err, /app: .* refuses revision 3, .*not signed[^]*refuses revision 4, .*counter/);
 
@@ -364,11 +366,11 @@ test('a signature expires, and unchanged content renews it', async (t) => {
   assert.equal((await get(host, 'app-expiring')).code, 'config_not_found');
   await newSite(t, 'app-expiring').refuses(member, /follower refuses.*expired/, '--publisher', ci.key);
   const renew = (by) => member.cli(['publish', 'app-expiring', folderOf({ a: '1' }), '--sign', by.file, '--expires', '30d', '--wait']);
-  assert.match((await renew(other)).out, new RegExp(`\tfailed\t.*key ${other.id} is not`));
+  assert.match((await renew(other)).err, new RegExp(`key ${other.id} is not[^]*0 of 1 target has`));
   const renewed = await renew(ci);
   assert.equal(renewed.code, 0, renewed.err);
   assert.match(renewed.out, /Revision 1 .* signed again/);
-  assert.match(renewed.err, /applied by 1 of 2 followers/);
+  assert.match(renewed.err, /1 of 1 target has[^]*1 follower runs with --once/);
   assert.ok(Date.parse((await get(host, 'app-expiring')).expires) > Date.now() + 29 * 86400_000);
   await host.fails(['publish', 'app-expiring', folderOf({ a: '1' }), '--sign', ci.file, '--expires', '0'], code.usage, /from 1s/);
 
@@ -377,7 +379,7 @@ test('a signature expires, and unchanged content renews it', async (t) => {
   await publish(member, 'app-expiring', '1', other);
   await untilReported('app-expiring', { node: host.id, revision: 1, state: 'pending' });
   follower.kill('SIGCONT');
-  await member.fails(['publish', '--status', 'app-expiring', '--wait'], code.failed, /Revision 1 .* failed on 1 follower/);
+  await member.fails(['publish', '--status', 'app-expiring', '--wait'], code.failed, /0 of 1 target has revision 1/);
   follower.kill();
 });
 

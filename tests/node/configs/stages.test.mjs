@@ -89,7 +89,8 @@ describe('stages', { concurrency: 3 }, () => {
     await until('the host is offline', async () => (await rolloutOf(hub)).targets.some(({ online }) => !online));
     await job.succeed(publish('three', '--stages', '100%', '--settle', '0', '--wait', '--allow-offline'));
     await job.fails(publish('three', '--stages', '100%', '--wait', '--timeout', '1s'), code.timeout, /h2: it is offline/);
-    assert.match((await job.succeed(['publish', '--status', 'app', '--wait'])).err, /not waited for h2 \(offline\)/);
+    await job.fails(publish('three', '--wait', '--timeout', '1s'), code.timeout, /h2: it is offline/);
+    assert.match((await job.succeed(publish('three', '--wait', '--allow-offline'))).err, /h2: it is offline/);
 
     canary.child.kill('SIGKILL');
     // --timeout also limits the wait for a second replica, which this earlier content already has.

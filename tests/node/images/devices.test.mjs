@@ -270,7 +270,7 @@ describe('block devices', { skip: skip || lacking('qemu-img', 'qemu-io', 'mkfs.e
 
     writeFileSync(device.path, 'changed', { flag: 'r+' });
     bytes.write('changed');
-    assert.equal((await atlas.succeed(['images', 'add', 'volume:2', device.path])).err.includes('Warning'), false);
+    assert.equal((await atlas.succeed(['images', 'add', 'volume:2', device.path, '--unsigned'])).err.includes('Warning'), false);
     assert.ok((await atlas.succeed(get('volume:2', '-'))).bytes.equals(bytes));
     // The timestamps of a device do not show its changes, so its upload must never be resumed.
     assert.doesNotMatch(String((await atlas.call('GET', '/metrics')).body), /route="\/api\/v1\/image-uploads/);

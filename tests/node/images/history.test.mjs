@@ -113,7 +113,8 @@ describe('the history of channels', { concurrency: 3 }, () => {
       const [{ code: kind, text }] = await predict(1);
       assert.equal(kind, 'unsigned_move');
       assert.match(text, /will ignore it, and keep os:2\.$/);
-      assert.equal(await promote(1), `firn: warning: ${text} Give the key with --sign or FIRN_SIGNING_KEY.\n`);
+      await a.fails(['images', 'promote', 'os:1', 'stable'], code.failed, /os was signed before/);
+      assert.equal(await promote(1, '--unsigned'), `firn: warning: ${text}\n`);
     }
   });
 

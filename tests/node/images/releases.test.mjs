@@ -153,16 +153,16 @@ describe('rollouts', { concurrency: 3 }, () => {
     await atlas.untilLogged(/rollout web:stable: started: Delivering web:2 to 2 targets/);
 
     // The hosts have the version, but not the right to use it. Only atlas accepts an unsigned move.
-    await birch.fails(['images', 'promote', 'web:2', 'stable'], code.failed, /not signed/);
-    const { err } = await atlas.fails(['images', 'promote', 'web:2', 'stable', '--wait'], code.failed, /web[12]: it refuses/);
-    assert.match(err, /warning: web was signed before.* will ignore it, and keep web:1\. Give the key/);
+    await birch.fails(['images', 'promote', 'web:2', 'stable', '--unsigned'], code.failed, /not signed/);
+    const { err } = await atlas.fails(['images', 'promote', 'web:2', 'stable', '--wait', '--unsigned'], code.failed, /web[12]: it refuses/);
+    assert.match(err, /warning: web was signed before.* will ignore it, and keep web:1\./);
     await atlas.untilLogged(/rollout web:stable: failed/);
     assert.equal(await atlas.metric('firn_rollout_stuck{rollout="web:stable"}'), 1);
     await hosts[0].fails(['images', 'rollout', 'web:stable', '--remove'], code.failed, /consumer/);
 
     await job('rollout', 'web:stable', '--remove');
     await until('the copies are released', async () => Object.keys(await tagsOf(hosts[0])).length === 0);
-    await atlas.fails(['images', 'promote', 'web:1', 'stable', '--wait'], code.notFound, /has no rollout[^]*not moved/);
+    await atlas.fails(['images', 'promote', 'web:1', 'stable', '--wait', '--unsigned'], code.notFound, /has no rollout[^]*not moved/);
   });
 
   test('thirty releases reach hosts with space for three, while hosts join, restart and go offline', async (t) => {

@@ -90,7 +90,7 @@ async function checkReplay(t, ci, member, host) {
   await serves(host, 'stable=1');
   await refuses(host, /^$/);
 
-  await promote(member, 3);
+  await promote(member, 3, '--unsigned');
   await refuses(host, /^stable: it is not signed$/);
   assert.equal(await channelsOf(host), 'stable=1');
 
@@ -98,7 +98,7 @@ async function checkReplay(t, ci, member, host) {
   for (const version of ['2.5', '4-rc1'])
     await member.succeed(['images', 'add', `debian:${version}`, '-', '--sign', ci.file], { input: randomBytes(1000) });
   await member.addImage('debian:99', 1000);
-  await promote(member, 99);
+  await promote(member, 99, '--unsigned');
   const plan = await member.api('DELETE', '/images/debian?keep_last=1&dry_run=true');
   assert.deepEqual(plan.items.filter((it) => it.version !== '2').map((it) => `${it.version} ${it.reasons}`),
     ['1 channel', '2.5 ', '3 signed,previous', '4-rc1 signed', '99 last,channel']);
@@ -169,7 +169,7 @@ describe('signed channels', { concurrency: 3 }, () => {
     await member.succeed(rollback(ci, '--expires', '30d'));
     await serves(host, 'stable=1');
 
-    await promote(member, 3);
+    await promote(member, 3, '--unsigned');
     await refuses(host, /^stable: it is not signed$/);
     await host.succeed(rollback(ci));
     await refuses(host, /^$/);
@@ -201,7 +201,7 @@ describe('signed channels', { concurrency: 3 }, () => {
     const signed = (more, publisher = ci) => ({ version: '1', ...more, signature: publisher.sign({ ...fields, ...more }) });
     const put = (json, channel = 'stable') => ask(host, 'PUT', `/images/debian/${channel}`, json);
 
-    await host.fails(['images', 'promote', 'debian:1', 'stable'], code.failed, /not signed/);
+    await host.fails(['images', 'promote', 'debian:1', 'stable', '--unsigned'], code.failed, /not signed/);
     await host.fails(['images', 'promote', 'debian:latest', 'stable', '--sign', ci.file], code.failed, /name the version/);
     assert.equal((await put(signed({ counter: 1 }, other))).body.statement, statement({ ...fields, counter: 1 }));
     for (const [status, body, channel] of [
@@ -261,7 +261,7 @@ describe('signed channels', { concurrency: 3 }, () => {
       const { hash } = await host.api('GET', `/images/debian/${version}`);
       const image = { ref: `debian:${version}`, hash, bytes: disks[version] };
       assert.ok(await hasReplica(host, image));
-      await promote(member, version);
+      await promote(member, version, '--unsigned');
       const key = 'firn/channels/debian/stable';
       const { status, revision } = await callKey(member, 'GET', key);
       assert.equal(status, 200);

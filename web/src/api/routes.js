@@ -105,7 +105,7 @@ import { machinePath } from '../lib/machine.js';
  *   without a channel, of a configuration
  * @property {(filter?: Query) => Path<Page<Rest.Configuration>>} configurations
  * @property {(filter?: Query) => Path<Page<Rest.Configuration>>} knownConfigurations  also without a majority
- * @property {(name: string) => string} configuration
+ * @property {(name: string, options?: Query) => string} configuration
  * @property {(name: string, filter: Query) => Path<Page<Rest.Revision>>} configRevisions
  * @property {(name: string, filter: Query) => Path<Page<Rest.Follower>, null>} configFollowers
  * @property {(name: string, options: Query) => Path<Page<Rest.CollectionEntry>>} configContent
@@ -257,7 +257,7 @@ export const routes = /** @type {Routes} */ ({
     `${channel ? routes.image(name, channel) : routes.configuration(name)}/rollout${query(options)}`,
   configurations: (filter = {}) => `${base}/configs${query(filter)}`,
   knownConfigurations: (filter = {}) => routes.configurations({ ...filter, allow_stale: 'true' }),
-  configuration: (name) => `${base}/configs/${part(name)}`,
+  configuration: (name, options = {}) => `${base}/configs/${part(name)}${query(options)}`,
   configRevisions: (name, filter) => `${routes.configuration(name)}/revisions${query(filter)}`,
   configFollowers: (name, filter) => `${routes.configuration(name)}/followers${query(filter)}`,
   configContent: (name, options) => `${routes.configuration(name)}/content${query(options)}`,

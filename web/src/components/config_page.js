@@ -2,6 +2,7 @@
 import { html } from 'htm/preact';
 import { byUrgency, currentOf, followerTones, isSame, previousOf, progressOf, shownState, withStages } from '../lib/configs.js';
 import { count, signersText, size, visible } from '../lib/format.js';
+import { someOf } from '../lib/images.js';
 import { pollMs } from '../lib/rollouts.js';
 import { call, callAll, once } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -56,18 +57,18 @@ const changeIfCurrent = (method, path, current, body) =>
     return false;
   });
 
-/** @type {(name: string, to: Rest.Revision, current: Rest.Revision) => Promise<unknown>} */
-const rollBack = async (name, { revision, signatures, rolled_back: isUndone }, current) => ask({
+/** @type {(name: string, to: Rest.Revision, revisions: Rest.Revision[]) => Promise<unknown>} */
+const rollBack = async (name, { revision, rolled_back: isUndone }, revisions) => ask({
   title: `Roll back ${name} to revision ${revision}?`, confirm: 'Roll back',
   body: html`
     <p>The content of revision ${revision} is published again as a new revision. Every follower applies it
       immediately, and runs its commands.</p>
     ${isUndone && html`<p class="note warn">This revision was rolled back.</p>`}
-    ${signatures || current.signatures || await readIsProtected('config', name)
+    ${revisions.some((it) => it.signatures) || await readIsProtected('config', name)
       ? html`<${SignedCommand} words=${['publish', '--rollback', name, `${revision}`]} />`
       : html`<${Field} label="Message (optional)" name="message" />`}`,
   async run({ message }) {
-    if (await changeIfCurrent('POST', routes.configRollback(name), current, { revision, message: message || undefined }))
+    if (await changeIfCurrent('POST', routes.configRollback(name), revisions[0], { revision, message: message || undefined }))
       say(`${name} was rolled back to revision ${revision}`);
   },
 });
@@ -79,15 +80,18 @@ export async function rollBackConfig({ name }) {
   const revisions = await readRevisions(name);
   const previous = previousOf(revisions);
   if (!previous) throw new Error(noPrevious);
-  return rollBack(name, previous, revisions[0]);
+  return rollBack(name, previous, revisions);
 }
 
-/** @type {(name: string, current: Rest.Revision) => unknown} */
-const deleteConfig = (name, current) => confirmLoss({
+/** The deletion is forced only if the dialog has named followers.
+ * @type {(name: string, current: Rest.Revision, running: Rest.Follower[]) => unknown} */
+const deleteConfig = (name, current, running) => confirmLoss({
   title: `Delete the configuration ${name}?`, confirm: 'Delete',
-  lost: 'All its revisions are deleted on all nodes, and cannot be restored. Followers keep the files that they have.',
+  lost: html`<p>All its revisions are deleted on all nodes, and cannot be restored. Followers keep the files that they have.</p>
+    ${running.length > 0 && html`<p><strong>${name} is in use</strong> on ${someOf([...new Set(running.map(nodeNameOf))])}.</p>`}`,
   async run() {
-    if (await changeIfCurrent('DELETE', routes.configuration(name), current)) go('configurations');
+    const path = routes.configuration(name, { force: running.length ? 'true' : '' });
+    if (await changeIfCurrent('DELETE', path, current)) go('configurations');
   },
 });
 
@@ -163,7 +167,7 @@ function Revisions({ name, revisions }) {
     { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
     { cell: (it) => html`${it !== newest && html`<${Button} kind="small" scope=${scope}
       why=${newest === current && isSame(it, current) && 'The current revision has the same content.'}
-      aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, newest)}>Roll back<//>`}
+      aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, revisions)}>Roll back<//>`}
       <${Button} kind="small" href=${hrefOf('configurations', name, 'diff', `${it.revision}`)}
         aria-label=${`Changes in revision ${it.revision}`}>Changes<//>` },
   ];
@@ -193,8 +197,8 @@ export function ConfigPage({ name }) {
       back=${{ href: hrefOf('configurations', isDiff ? name : ''), title: isDiff ? visible(name) : 'Configurations' }}
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
       actions=${current && !isDiff && html`
-        <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, newest)}>Delete<//>
-        ${previous && !rollout && html`<${Button} scope=${scope} onClick=${() => rollBack(name, previous, newest)}>Roll back<//>`}`}>
+        <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, newest, followers.filter((it) => !it.once && !it.stopped))}>Delete<//>
+        ${previous && !rollout && html`<${Button} scope=${scope} onClick=${() => rollBack(name, previous, revisions)}>Roll back<//>`}`}>
       ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
           It may have been deleted.<//><//>`
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}

@@ -13,10 +13,10 @@ export const readTrust = () => find(call('GET', routes.trust()), 'scope_missing'
 export const readIsProtected = async (kind, name) => isProtected((await readTrust())?.publishers ?? [], kind, name);
 
 /**
- * `words` are the arguments of `firn`. Unless `isOptional`, the command replaces the submit button of its dialog.
- * @param {{ words: string[], isOptional?: boolean }} props
+ * `words` are the arguments of `firn`. The command replaces the submit button of its dialog.
+ * @param {{ words: string[] }} props
  */
-export const SignedCommand = ({ words, isOptional }) => html`
-  <p class=${`note warn ${isOptional ? '' : 'no-submit'}`} role="status">${isOptional ? 'Hosts may require' : 'This action needs'} a
+export const SignedCommand = ({ words }) => html`
+  <p class="note warn no-submit" role="status">This action needs a
     signature, and the dashboard has no key. Run this command with the path of your key:</p>
   <${Command} text=${`firn ${words.map(quote).join(' ')} --sign KEYFILE`} />`;

@@ -164,14 +164,8 @@ export function freedText(doomed, all, places) {
     ...reasons.slice(0, 5)].join(' ');
 }
 
-/**
- * Hosts would ignore an unsigned move of such a channel. As for `firn images rollback`, a signed previous
- * move counts for a rollback.
- * @type {(channel: string, versions: Rest.Image[], history?: Rest.ChannelHistory[]) => boolean}
- */
-export const isSignedChannel = (channel, versions, history = []) =>
-  versions.some((im) => im.signed_channels?.some((it) => it.channel === channel)) ||
-  history.some((it) => it.channel === channel && it.previous?.signatures);
+/** Hosts may ignore an unsigned version or move of such an image. @param {Rest.Image[]} versions */
+export const isSignedImage = (versions) => versions.some((im) => im.signatures || im.signed_channels?.length);
 
 /** As publishers_protect() in the daemon. @type {(publishers: { patterns: string[] }[], kind: string, name: string) => boolean} */
 export const isProtected = (publishers, kind, name) => publishers.flatMap((it) => it.patterns).some((pattern) =>

@@ -7,7 +7,7 @@ const LOST = ['a close after the node acts'];
 export const REGRESSIONS = {
   // The error of a read was taken for its answer.
   'images rollback web:stable (during a preload)': { 'GET /images/web/stable/rollout': ERROR },
-  'images promote web:2 stable (with an empty key)': { 'GET /images/web/stable': ERROR },
+  'images promote web:2 stable (with an empty key)': { 'GET /images/web/2 #2': ERROR },
   'publish app notes (with an empty key)': { 'GET /configs/app/revisions': ERROR },
   'cluster new --if-needed': { 'GET /cluster': ERROR },
   'cluster leave --stay-closed (an image has no other replica)': { 'GET /cluster': ERROR, 'GET /cluster/members/$atlas/drain': ERROR },
@@ -19,7 +19,7 @@ export const REGRESSIONS = {
 
   // A write whose response was lost counted as done, or as not done.
   'images add web:2 disk (as a delta)': { 'POST /image-uploads': LOST },
-  'images overlay web:stable vm.qcow2': { 'POST /overlays': ['502'] },
+  'images overlay web:stable vm.qcow2': { 'POST /overlays': ERROR },
   'images prefetch web:1 --on birch': { 'POST /nodes/birch/api/v1/transfers': LOST },
   'send site --to birch': { 'POST /nodes/birch/api/v1/transfers': LOST },
   'login $url --default': { 'POST /session': LOST },

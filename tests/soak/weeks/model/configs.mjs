@@ -112,7 +112,7 @@ export class Configs {
   async #delete(draw) {
     const node = this.cluster.pick(draw, this.cluster.members);
     if (!node || this.#history.size === 0) return false;
-    this.#current.write(null, (await this.cluster.run(node, ['publish', '--delete', NAME])).isOk);
+    this.#current.write(null, (await this.cluster.run(node, ['publish', '--delete', '--force', NAME])).isOk);
     this.#history.clear();
     return true;
   }
@@ -181,6 +181,6 @@ export class Configs {
 
   async deleteAll() {
     if (this.#current.since(0).length === 1) return;
-    await this.cluster.enforce(this.cluster.members[0], ['publish', '--delete', NAME], isNotFound);
+    await this.cluster.enforce(this.cluster.members[0], ['publish', '--delete', '--force', NAME], isNotFound);
   }
 }

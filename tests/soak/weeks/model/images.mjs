@@ -100,7 +100,7 @@ export class Images {
 
   /** `options` for a command that publishes under `name`. */
   signing(name) {
-    return name === SIGNED ? ['--sign', this.cluster.publishers[0].file] : [];
+    return name === SIGNED ? ['--sign', this.cluster.publishers[0].file] : ['--unsigned'];
   }
 
   /** Whether `node` must have learnt of `version`. */

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
-import { isSignedChannel, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
+import { isSignedImage, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
 import { parseLabels } from '../../lib/input.js';
 import { call, callVersion, find, once } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -112,33 +112,31 @@ function MoveWarnings({ name, version, channel }) {
   const loaded = useLoad(() => find(call('GET', routes.image(name, version, { channel })), 'invalid_request'),
     { keys: [version, channel], everyMs: 2000 });
   return loaded.problem ? html`<${Pending} of=${loaded} what="the warnings about this move" />` : loaded.data?.warnings?.map(({ code, text }) => html`
-    <p class="note warn" role="status">${text}${code === 'few_replicas' && ' To add replicas, use “Change placement”.'}</p>`);
+    <p class=${`note warn ${code === 'unsigned_move' ? 'no-submit' : ''}`} role="status">${text}${code === 'few_replicas' && ' To add replicas, use “Change placement”.'}</p>`);
 }
 
-/** @param {{ im: Rest.Image, versions: Rest.Image[], isProtected: boolean }} props */
-function PromoteForm({ im, versions, isProtected }) {
+/** @param {{ im: Rest.Image, versions: Rest.Image[], needsKey: boolean }} props */
+function PromoteForm({ im, versions, needsKey }) {
   const [channel, setName] = useState('stable');
-  const needsKey = isProtected || isSignedChannel(channel, versions);
   const others = versions.filter((it) => it !== im).flatMap((it) => it.channels.map((name) => [name, it.version]));
   return html`<p>A channel is a name for one version. Promoting creates the channel, or moves it to ${im.version}. ${vmsStay}</p>
     <${Field} label="Channel" name="channel" ...${word} list="channels" value=${channel} onInput=${withText(setName)}
       hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
     <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>
-    ${!needsKey && html`<${MoveWarnings} name=${im.name} version=${im.version} channel=${channel} />`}
-    ${(needsKey || im.signatures) && html`<${SignedCommand} words=${['images', 'promote', refOf(im), channel]} isOptional=${!needsKey} />`}`;
+    ${needsKey ? html`<${SignedCommand} words=${['images', 'promote', refOf(im), channel]} />`
+      : html`<${MoveWarnings} name=${im.name} version=${im.version} channel=${channel} />`}`;
 }
 
 /** @type {(im: Rest.Image, versions: Rest.Image[]) => Promise<unknown>} */
 export async function promote(im, versions) {
   return ask({
     title: `Promote ${refOf(im)}`, confirm: 'Promote',
-    body: html`<${PromoteForm} im=${im} versions=${versions} isProtected=${await readIsProtected('image', im.name)} />`,
+    body: html`<${PromoteForm} im=${im} versions=${versions} needsKey=${isSignedImage(versions) || await readIsProtected('image', im.name)} />`,
     async run({ channel }) {
       if (channel === 'latest' || versions.some((it) => it.version === channel))
         throw new Error(`“${channel}” names a version. Choose another name for the channel.`);
-      // The channel may have been signed since the dialog was opened.
-      const latest = await readVersions(im.name);
-      if (isSignedChannel(channel, latest)) throw new Error(`The channel ${channel} is signed. Open this dialog again.`);
+      // The image may have been signed since the dialog was opened.
+      if (isSignedImage(await readVersions(im.name))) throw new Error(`${im.name} is signed. Open this dialog again.`);
       return setChannel(im.name, channel, im.version);
     },
   });
@@ -173,7 +171,7 @@ export async function rollBack(name, channel) {
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
   const targets = rollbackTargets(channel, im.version, versions, history);
   if (!targets.choices.length) throw new Error('No earlier version exists.');
-  const needsKey = isSignedChannel(channel, versions, history) || await readIsProtected('image', name);
+  const needsKey = isSignedImage(versions) || await readIsProtected('image', name);
   return ask({
     title: `Roll back ${name}:${channel}`, confirm: 'Roll back',
     body: html`<${RollBackForm} im=${im} channel=${channel} needsKey=${needsKey} ...${targets} />

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { percent, size, visible } from '../../lib/format.js';
-import { isProtected, nextVersion, refOf, wordPattern } from '../../lib/images.js';
+import { isProtected, isSignedImage, nextVersion, refOf, wordPattern } from '../../lib/images.js';
 import { withUnits } from '../../lib/problems.js';
 import { isSuperseded } from '../../lib/failures.js';
 import { asProblem, call } from '../../api/client.js';
@@ -31,7 +31,7 @@ async function readPrevious(name) {
   const versions = await readVersions(name);
   const last = versions.at(-1)?.version;
   return {
-    last, isSigned: versions.some((im) => im.signatures), description: versions.findLast((im) => im.description)?.description,
+    last, isSigned: isSignedImage(versions), description: versions.findLast((im) => im.description)?.description,
     placement: last ? await call('GET', routes.placement(name, last)) : null,
   };
 }
@@ -48,9 +48,9 @@ function AddForm({ given }) {
   const [checksum, setChecksum] = useState('');
   const [then, setThen] = useState('unpack');
   const trust = useLoad(async () => (await readTrust())?.publishers ?? []);
-  const needsKey = isProtected(trust.data ?? [], 'image', name || 'NAME');
   const previous = useLoad(() => readPrevious(name), { keys: [name] });
   const { last, isSigned, description, placement } = previous.data ?? {};
+  const needsKey = isSigned || isProtected(trust.data ?? [], 'image', name || 'NAME');
   // Placement by usage already applies to every version of the name.
   const inherited = placement?.replicas === 'auto' ? '' : `${placement?.replicas ?? ''}`;
   const replicas = typedReplicas ?? inherited;
@@ -90,7 +90,7 @@ function AddForm({ given }) {
         value=${text} onInput=${withText(setDescription)} />
     </div>
     <${Required} of=${previous} what="the earlier versions" /><${Required} of=${trust} what="the trusted publishers" />
-    ${(needsKey || isSigned) && html`<${SignedCommand} words=${words} isOptional=${!needsKey} />`}
+    ${needsKey && html`<${SignedCommand} words=${words} />`}
     ${hasRules && !needsKey && (source === 'File' ? html`<input type="hidden" name="rules" value=${JSON.stringify({ where, spread })} />
       <p class="note">The replicas are placed by the same labels as those of version ${last}.</p>`
       : html`<p class="note warn">Version ${last} places its replicas by labels, but an import places them on any node.
@@ -128,7 +128,9 @@ export const addImage = (given = '') => ask({
       replicas: Number(form.replicas) || form.replicas || undefined,
     };
     const upload = imageUploads.value[refOf(image)];
-    const taken = (await readVersions(name)).flatMap((im) => [im.version, ...im.channels]);
+    const versions = await readVersions(name);
+    if (isSignedImage(versions)) throw new Error(`${name} is signed. Open this dialog again.`);
+    const taken = versions.flatMap((im) => [im.version, ...im.channels]);
     if ([...taken, 'latest'].includes(version) || (upload && !upload.problem))
       throw new Error(`${refOf(image)} is already taken. Choose another version.`);
     dropUpload(refOf(image)); // an earlier attempt that has failed
