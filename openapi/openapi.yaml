@@ -7846,8 +7846,8 @@ components:
         begins after the first byte, and that has no `If-Range`, gets the address that the same client
         got for its latest download from the first byte. The node remembers 1,024 such downloads for
         24 hours, also across a restart. After a `HEAD` that got another address, only a range without
-        an end gets the remembered one. In a cluster, such a range fails with `name_moved` instead.
-        A client that reads in parts should keep the immutable address.
+        an end gets the remembered one. In a cluster of several nodes, such a range fails with `name_moved`
+        instead. A client that reads in parts should keep the immutable address.
       headers:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}
         Location: {description: May be relative to the requested address., required: true, schema: {type: string}}

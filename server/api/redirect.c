@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "peers/membership/members.h"
 #include "server/api/auth/login.h"
 #include "server/daemon.h"
 #include "server/http/reply.h"
@@ -21,6 +22,12 @@ static bool continues_download(const struct redirect_job *r,
            (r->role == REDIRECT_READS_PART && !d->is_outdated);
 }
 
+static bool may_have_other_members(const struct node *n)
+{
+    return n->cluster.now != NULL ? members_len(n->cluster.now->members) > 1
+                                  : node_has_cluster(n);
+}
+
 static enum err follow_download(struct redirect_job *r)
 {
     struct begun_downloads *all = r->job.daemon->downloads;
@@ -30,7 +37,7 @@ static enum err follow_download(struct redirect_job *r)
         d = begun_downloads_find(all, &r->nameless);
     if (d != NULL && r->role == REDIRECT_RESUMES &&
         strcmp(d->target, r->target) != 0 &&
-        node_has_cluster(r->job.daemon->node)) {
+        may_have_other_members(r->job.daemon->node)) {
         memcpy(r->remembered, d->target, sizeof r->remembered);
         /* The row must not expire while the client retries, or the client would get a mixture. */
         return begun_downloads_begin(all, &r->download, r->remembered);

@@ -188,11 +188,3 @@ test('removing one of several names', async (t) => {
     assert.equal(await namesOf(hash), undefined);
   });
 });
-
-test('a node without a cluster resumes a download in the version that the client began', async () => {
-  const download = async (headers) => String(await node.api('GET', '/tags/resumed/content', { headers }));
-  await add('the first version', 'tag=resumed');
-  assert.equal(await download({}), 'the first version');
-  await add('the other version', 'tag=resumed');
-  assert.equal(await download({ range: 'bytes=4-' }), 'first version');
-});

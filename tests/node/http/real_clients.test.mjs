@@ -93,19 +93,15 @@ async function checkPrograms(t, { node, token, promote, valueOf, newFile, tooLar
     assert.ok(readFileSync(out).equals(Buffer.concat([Buffer.alloc(MIB), disks[1].subarray(MIB)])), name);
   }));
 
-  await t.test('after a channel has moved, no resumed download joins two versions, and a new one has the new version', async () => {
+  await t.test('after a channel has moved, a resumed download has one version, and a new one has the new version', async () => {
     await promote('1');
     await assertDownloads(channel, '1');
     await promote('2');
-    for (const name of ['curl', 'wget']) {
+    for (const [name, version] of [['curl', '1'], ['wget', '1'], ['Python', '2']]) {
       const out = newFile(disks[1].subarray(0, MIB));
-      const { ok, text } = await CLIENTS[name].resume({ ...channel, out, etag });
-      assert.ok(!ok && /409/.test(text), `${name}: ${text}`);
-      assert.ok(readFileSync(out).equals(disks[1].subarray(0, MIB)), name);
+      await succeed(name, CLIENTS[name].resume({ ...channel, out, etag }));
+      assert.equal(versionOf(readFileSync(out)), version, name);
     }
-    const out = newFile(disks[1].subarray(0, MIB));
-    await succeed('Python', CLIENTS.Python.resume({ ...channel, out, etag })); // sends If-Range
-    assert.equal(versionOf(readFileSync(out)), '2');
     await assertDownloads(channel, '2');
   });
 
