@@ -75,6 +75,7 @@
 #define MEMBER_FILE "member"
 #define STATE_FILE "state"
 #define ASIDE_FILE "state.old"
+#define RESTORED_FILE "restored" /* store/restore/copy.c creates it */
 #define FORMER_PREFIX "former."
 #define FORMER_STAGING FORMER_PREFIX "new"
 #define FORMER_KEPT 3
@@ -96,6 +97,10 @@ static enum err predict_write(const struct consensus *c);
  * belong to a log that no longer exists, so the file "state" is renamed to "state.old". If the
  * other members are lost before they have sent their keys, an operator can recover the cluster
  * from "state.old" (consensus_recover). The node saves its lost changes later (discarded.h).
+ *
+ * The empty file "restored" marks a log from a snapshot of the directory. The member must not vote
+ * with that log, but a recovery may need its last commands. The process therefore runs once without
+ * messages, and saves them with the keys. The member then rejoins like one that has lost its log.
  *
  * The files of the previous cluster are kept in "former.1", and those of earlier clusters in
  * "former.2" and "former.3". These files are kept because a node may have been removed by mistake
@@ -207,6 +212,7 @@ bool consensus_load_member(struct consensus *c, const struct hash *cluster)
     /* A backup contains no log, and a member without its log must not vote under its old id. */
     if (!s.is_first && !has_log(c))
         s.id = 0;
+    s.is_restored = s.id != 0 && has_file(c, RESTORED_FILE);
     s.cluster = *cluster;
     c->member = s;
     return true;
@@ -705,6 +711,8 @@ static void start_process(struct consensus *c)
     c->has_started = false;
     c->exit_reason[0] = '\0';
     e = open_process(c);
+    if (e == ERR_OK && c->member.is_restored)
+        dismiss_process(c, FRAME_DISCARD);
     if (e == ERR_OK)
         return;
     detach_process(c);
@@ -740,6 +748,7 @@ static void take_new_id(struct consensus *c, uint64_t epoch, bool is_first)
     c->member.epoch = epoch;
     c->member.id = (rng_u64() >> 1) + 1;
     c->member.is_first = is_first;
+    c->member.is_restored = false;
     e = consensus_save_member(c);
     if (e != ERR_OK) {
         c->member.id = 0;
@@ -769,7 +778,11 @@ uint64_t consensus_saved_revision(const struct consensus *c)
 
     if (revision > 0 || c->has_former_data)
         return revision;
-    file_path(c, has_file(c, STATE_FILE) ? STATE_FILE : ASIDE_FILE, path);
+    file_path(c,
+              has_file(c, PROCESS_RECOVERY_FILE) ? PROCESS_RECOVERY_FILE
+              : has_file(c, STATE_FILE)          ? STATE_FILE
+                                                 : ASIDE_FILE,
+              path);
     return process_read_revision(path);
 }
 
@@ -792,6 +805,7 @@ void consensus_retire(struct consensus *c, uint64_t epoch, const char *why)
     c->member.id = 0;
     c->member.epoch = epoch;
     c->member.is_first = false;
+    c->member.is_restored = false;
     c->comparison.result = KEYS_AGREE;
     c->has_heir = false;
     c->restart_ms = 0;
@@ -817,6 +831,11 @@ static void on_exit_code(struct consensus *c, int status)
     }
     if (c->is_closing || c->member.id == 0)
         return;
+    if (code == PROCESS_OK && c->member.is_restored) {
+        c->failure = PROCESS_OK;
+        consensus_retire(c, c->member.epoch, "it was restored from a snapshot");
+        return;
+    }
     if (c->exit_reason[0] == '\0')
         snprintf(c->exit_reason, sizeof c->exit_reason,
                  "the Raft process ended %s %d",
@@ -1657,8 +1676,10 @@ static void send_response(struct consensus *c, struct stream *s,
     struct buf out;
 
     /* A node that is about to create the log reports epoch 1. If it reported epoch 0, another node
-     * would create a second log. */
-    a->epoch = c->member.id != 0 ? c->member.epoch : c->is_founder ? 1 : 0;
+     * would create a second log. No member can join a restored log. */
+    a->epoch = c->member.id != 0 && !c->member.is_restored ? c->member.epoch
+               : c->is_founder                             ? 1
+                                                           : 0;
     /* A consumer could occupy an id that is not in the server list yet. */
     if (!status_is_consumer(map_get(&c->statuses, conn_peer(stream_conn(s)))))
         a->id = c->member.id;

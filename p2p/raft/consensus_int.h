@@ -33,6 +33,8 @@ struct raft_member {
     bool is_first;  /* see process_config */
     /* The latest epoch that this node has requested another member to begin; 0: none. */
     uint64_t delegated_epoch;
+    /* The log is a copy that `firn restore` has marked, so it may lack acknowledged entries. */
+    bool is_restored;
 };
 
 /* A call that waits for a result from the process. */
