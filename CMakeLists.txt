@@ -28,7 +28,7 @@ set_source_files_properties(p2p/crypto/zero_table.c PROPERTIES
   COMPILE_DEFINITIONS ZERO_TABLE_PATH="${zero_table}" OBJECT_DEPENDS ${zero_table})
 firn_folder(p2p/limits firn_crypto)
 firn_folder(p2p/trust firn_crypto)
-firn_folder(p2p/store firn_crypto PkgConfig::sqlite)
+firn_folder(p2p/store firn_formats firn_crypto PkgConfig::sqlite)
 firn_folder(p2p/quic firn_crypto PkgConfig::uv PkgConfig::ngtcp2 PkgConfig::gnutls
   IpsecMb::ipsec_mb)
 firn_folder(p2p/dht firn_crypto)

@@ -77,22 +77,14 @@ static void ask_revision(struct cli *c, const json_t *node, struct backup *b)
         b->revision = api_u64(b->may_lack_writes ? keys : list, "revision", 0);
 }
 
-/* --quiet and --json do not suppress these warnings. */
-static void print_warnings(const struct backup *b)
+/* The backup is right nevertheless. --quiet and --json suppress no damage of the node. */
+static void print_notes(const struct cli *c, const struct backup *b)
 {
     const struct cli loud = {0};
 
-    if (b->may_lack_writes)
-        cli_note(&loud,
-                 "Warning: the backup may lack the latest writes to the "
-                 "cluster's keys, because it omits the Raft log. Repeat the "
-                 "backup %s a majority. Alternatively, copy the complete data "
-                 "directory with `cp -a` while the node is stopped. If the "
-                 "majority is lost permanently, `firn cluster recover` keeps "
-                 "the writes in the log of the node or of that copy.",
-                 b->is_running
-                     ? "when the node reaches"
-                     : "without --data-dir when the node runs and reaches");
+    if (b->unlisted.count > 0)
+        cli_note(c, "Not copied, because the node has not created them: %s",
+                 omissions_text(&b->unlisted).text);
     if (b->kept > 0)
         cli_note(&loud,
                  "Warning: %" PRIu64
@@ -106,14 +98,41 @@ static void print_warnings(const struct backup *b)
                  "earlier copy. "
                  "Copy each such file back to %s, or delete it in the backup.",
                  omissions_text(&b->kept_files).text, b->from);
+}
+
+/* Print each gap of a finished backup. ERR_MISMATCH if it has any. */
+static enum err report_gaps(const struct backup *b, struct errmsg *em)
+{
+    const struct cli loud = {0};
+
+    if (b->incomplete.count == 0 && b->lost == 0 && !b->may_lack_writes)
+        return ERR_OK;
     if (b->incomplete.count > 0)
+        cli_note(&loud,
+                 "The backup has no complete copy of %s, because the node has "
+                 "none. Add or fetch %s again, or run `firn rm`.",
+                 omissions_text(&b->incomplete).text,
+                 b->incomplete.count == 1 ? "that file" : "those files");
+    if (b->lost > 0)
         cli_note(
             &loud,
-            "Warning: the backup has no complete copy of %s, because the node "
-            "has none. Run `firn verify`, add or fetch %s again, and repeat "
-            "the backup.",
-            omissions_text(&b->incomplete).text,
-            b->incomplete.count == 1 ? "that file" : "those files");
+            "The data of %" PRIu64 " file%s is missing on the node's disk. "
+            "`firn ls -q | xargs firn verify` identifies %s.",
+            b->lost, b->lost == 1 ? "" : "s", b->lost == 1 ? "it" : "them");
+    if (b->may_lack_writes)
+        cli_note(&loud,
+                 "The backup may lack the latest writes to the cluster's keys, "
+                 "because it omits the Raft log. Repeat it %s a majority. "
+                 "Alternatively, copy the complete data directory with `cp -a` "
+                 "while the node is stopped. If the majority is lost "
+                 "permanently, `firn cluster recover` keeps the writes in the "
+                 "log of the node or of that copy.",
+                 b->is_running
+                     ? "when the node reaches"
+                     : "without --data-dir when the node runs and reaches");
+    err_set(em, "the backup in %s is incomplete, but has everything else",
+            b->to);
+    return ERR_MISMATCH;
 }
 
 static enum err print_made(const struct cli *c, const struct backup *b)
@@ -172,21 +191,14 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
         if (e == ERR_OK)
             e = print_made(c, &b);
     }
-    if (e == ERR_OK)
-        print_warnings(&b);
-    if (e == ERR_OK && b.is_db_damaged) {
+    if (e != ERR_OK)
+        return e;
+    print_notes(c, &b);
+    e = report_gaps(&b, em);
+    if (b.is_db_damaged) {
         err_set(em,
                 "backup: the node's firn.db is damaged, and so is its copy; "
                 "keep your earlier backups, and see docs/backup.md");
-        return ERR_CORRUPT;
-    }
-    if (e == ERR_OK && b.lost > 0) {
-        err_set(em,
-                "backup: copied all but %" PRIu64
-                " files, whose data is missing on disk; `firn ls -q | xargs "
-                "firn verify` "
-                "identifies them",
-                b.lost);
         return ERR_CORRUPT;
     }
     return e;
@@ -212,6 +224,10 @@ const struct cmd backup_commands[] = {
          "only the changes are copied. If DIR is on the same file system as\n"
          "the data directory, files are copied as reflinks or hard links and\n"
          "take no additional space.\n"
+         "\n"
+         "The exit code is 5 if the backup has finished, but lacks a file "
+         "that\n"
+         "is damaged on the node, or may lack writes to the cluster's keys.\n"
          "\n"
          "The command reads the data directory directly, so it requires root\n"
          "or the account that runs the node. To restore a backup, use\n"

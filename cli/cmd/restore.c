@@ -104,12 +104,13 @@ static enum err print_json(const struct restore *r)
     format_time(r->backup_ms, "%Y-%m-%dT%H:%M:%SZ", time);
     for (size_t i = 0; i < r->former_len; i++)
         json_array_append_new(former, json_path(r->former[i]));
-    v = json_pack("{s:o, s:s, s:s, s:I, s:I, s:o, s:o, s:o, s:o}", "data_dir",
-                  json_path(r->to), "id", id, "backup_time", time, "blobs",
-                  (json_int_t)r->blobs, "bytes", (json_int_t)r->bytes, "former",
-                  former, "damaged", omissions_json(&r->damaged), "incomplete",
-                  omissions_json(&r->incomplete), "skipped",
-                  omissions_json(&r->skipped));
+    v = json_pack("{s:o, s:s, s:s, s:I, s:I, s:o, s:o, s:o, s:o, s:o}",
+                  "data_dir", json_path(r->to), "id", id, "backup_time", time,
+                  "blobs", (json_int_t)r->blobs, "bytes", (json_int_t)r->bytes,
+                  "former", former, "damaged", omissions_json(&r->damaged),
+                  "incomplete", omissions_json(&r->incomplete), "skipped",
+                  omissions_json(&r->skipped), "unlisted",
+                  omissions_json(&r->unlisted));
     return v != NULL ? cli_print_json(v) : ERR_NOMEM;
 }
 
@@ -215,6 +216,9 @@ static void print_warnings(const struct restore *r)
     if (r->skipped.count > 0)
         cli_warn("links and special files are not restored: %s",
                  omissions_text(&r->skipped).text);
+    if (r->unlisted.count > 0)
+        cli_warn("your own files stay as they are, and are not restored: %s",
+                 omissions_text(&r->unlisted).text);
 }
 
 static enum err print_restored(const struct cli *c, const struct restore *r,
@@ -245,7 +249,8 @@ static void explain(const struct restore *r, enum err e, struct errmsg *em)
     else if (e == ERR_NO_SPACE)
         err_append(
             em, "\nThe copy must fit beside the former data. Free some space, "
-                "or empty the data directory if you no longer need that data.");
+                "or empty blobs/ in the data directory if you no longer need "
+                "that data.");
     else if (e == ERR_ACCESS && geteuid() != 0)
         err_append(em,
                    "\nRun the command with sudo, or as the account that runs "
@@ -304,9 +309,9 @@ const struct cmd restore_commands[] = {
          "account that runs the node.\n"
          "\n"
          "The former data moves into the subdirectory before-restore-TIME, so\n"
-         "the disk needs space for both. If the command is interrupted, run\n"
-         "it again. Until then, the node has its former data or refuses to\n"
-         "start.\n"
+         "the disk needs space for both. Files that the node has not created\n"
+         "stay in place. If the command is interrupted, run it again. Until\n"
+         "then, the node has its former data or refuses to start.\n"
          "\n"
          "  sudo firn restore /backup/firn\n"
          "\n"

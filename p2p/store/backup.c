@@ -34,6 +34,8 @@
 #include "crypto/key.h"
 #include "store/backup.h"
 #include "store/backup_db.h"
+#include "store/backup_files.h"
+#include "store/backup_names.h"
 #include "store/clone.h"
 #include "store/data_files.h"
 #include "store/db.h"
@@ -572,11 +574,33 @@ static enum err await_saved_keys(struct backup_work *w)
 
 /* ---- small files --------------------------------------------------------*/
 
-static enum err copy_small(struct backup_work *w, int from, int to,
-                           const char *name)
+static enum err allow_copy(void *arg, int fd)
 {
-    enum err e = clone_file(&w->cloner, from, to, name, CLONE_CHANGING);
+    const struct backup_work *w = arg;
 
+    return backup_files_allow(w->to, fd, &w->owner);
+}
+
+/* With another time, clone_file() does not keep the copy. */
+static bool mark_outdated(int dir, const char *name)
+{
+    static const struct timespec never[2];
+
+    return utimensat(dir, name, never, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* A damaged copy is replaced, or the new database would record its hash. */
+static enum err copy_small(struct backup_work *w, int from, int to,
+                           const char *name, const char *path)
+{
+    enum err e = backup_files_check(w->earlier_db, w->to, w->to, path);
+
+    if (e != ERR_OK && e != ERR_NOT_FOUND && !mark_outdated(to, name))
+        return failed(w, "change the time of", path);
+    if (backup_files_has_hash(w->earlier_db, path))
+        w->cloner.on_copied = allow_copy;
+    e = clone_file(&w->cloner, from, to, name, CLONE_CHANGING);
+    w->cloner.on_copied = NULL;
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         err_set(w->em, "copy %.80s: %s", name, err_text(e));
     return e == ERR_NOT_FOUND ? ERR_OK : e;
@@ -599,7 +623,7 @@ static enum err copy_listed(struct backup_work *w, int from, int to,
         snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
         kind = is_dots(ent->d_name) ? DATA_DISPOSABLE : data_file_kind(path);
         if (kind == DATA_COPIED)
-            e = copy_small(w, from, to, ent->d_name);
+            e = copy_small(w, from, to, ent->d_name, path);
         else if (kind == DATA_UNLISTED)
             backup_note_omission(&w->b->unlisted, path);
     }
@@ -730,17 +754,15 @@ static enum err find_deleted(struct backup_work *w)
     return list_small_files(w, true, &w->deleted);
 }
 
-/* Without this list, a restore could not notice that the backup has lost a file, such as the member
- * list. The list has no hashes, because an interrupted backup replaces files before the database. */
-static enum err note_small_files(struct backup_work *w)
+static enum err record_small_files(struct backup_work *w)
 {
     struct buf paths;
     enum err e;
 
     buf_init(&paths, SIZE_MAX / 2);
     e = list_small_files(w, false, &paths);
-    if (e == ERR_OK && backup_db_note_files(w->db, &paths) != SQLITE_OK)
-        e = db_failed(w, w->db, "write firn.db");
+    if (e == ERR_OK)
+        e = backup_files_record(w->db, w->to, &paths, w->em);
     buf_clear(&paths);
     return e;
 }
@@ -951,17 +973,16 @@ static enum err keep_earlier_copy(struct backup_work *w, const struct hash *h,
 }
 
 /* Hash a blob that was just copied. A damaged copy is recorded as partial, so that
- * backup_db_list_incomplete() names it and a restored node uses only its intact groups. */
+ * backup_list_incomplete() names it and a restored node uses only its intact groups. */
 static enum err verify_copy(struct backup_work *w, const struct hash *h)
 {
-    static const struct timespec never[2];
     char name[FILES_NAME_SIZE];
 
     files_name(h, FILE_DATA, name);
     if (is_linked(w, name) || has_hash(w, w->to_blobs, name, h))
         return ERR_OK;
-    /* With another time, the next backup copies and verifies the file again. */
-    if (utimensat(w->to_blobs, name, never, AT_SYMLINK_NOFOLLOW) != 0)
+    /* The next backup copies and verifies the file again. */
+    if (!mark_outdated(w->to_blobs, name))
         return failed(w, "change the time of", name);
     if (is_stopped(w))
         return ERR_CANCELLED;
@@ -1117,7 +1138,7 @@ static enum err summarize(struct backup_work *w)
     int rc = backup_db_count_blobs(w->db, &b->blobs, &b->bytes);
 
     if (rc == SQLITE_OK)
-        rc = backup_db_list_incomplete(w->db, &b->incomplete);
+        rc = backup_list_incomplete(w->db, w->to_blobs, &b->incomplete);
     b->copied_bytes = w->cloner.copied_bytes;
     return rc == SQLITE_OK ? ERR_OK : db_failed(w, w->db, "read firn.db");
 }
@@ -1133,7 +1154,10 @@ static enum err replace_db(struct backup_work *w)
         return failed(w, "flush", w->b->to);
     if (renameat(w->to, DB_NEW, w->to, "firn.db") != 0)
         return failed(w, "create", "firn.db");
-    return fsync(w->to) == 0 ? ERR_OK : failed(w, "flush", w->b->to);
+    if (fsync(w->to) != 0)
+        return failed(w, "flush", w->b->to);
+    (void)unlinkat(w->to, BACKUP_PENDING_HASHES, 0);
+    return ERR_OK;
 }
 
 static bool is_named(sqlite3_stmt *st, const char *name)
@@ -1252,7 +1276,7 @@ enum err backup_make(struct backup *b, struct errmsg *em)
         e = verify_db(&w);
     sqlite3_close(w.earlier_db);
     if (e == ERR_OK && !b->is_db_damaged)
-        e = note_small_files(&w);
+        e = record_small_files(&w);
     if (e == ERR_OK)
         e = summarize(&w);
     if (e == ERR_OK)

@@ -2,10 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
-#include "base/text.h"
 #include "crypto/tree.h"
 #include "store/db.h"
 #include "store/store.h"
@@ -48,14 +45,11 @@ bool backup_db_is_recreated(sqlite3 *db, sqlite3 *earlier)
            read_meta(earlier, "transfer_tag", &theirs) && ours != theirs;
 }
 
-#define NOTED_FILES "meta WHERE name > 'backup:' AND name < 'backup;'"
-
 int backup_db_note_restore(sqlite3 *db, int64_t state_s)
 {
     char sql[256];
 
     snprintf(sql, sizeof sql,
-             "DELETE FROM " NOTED_FILES ";"
              "REPLACE INTO meta VALUES ('restore_tag', random() | 1), "
              "('restored_state_s', %" PRId64 ")",
              state_s);
@@ -72,46 +66,6 @@ bool backup_db_is_rolled_back(sqlite3 *db, sqlite3 *earlier, int64_t earlier_s)
         return false;
     (void)read_meta(earlier, "restore_tag", &theirs);
     return ours != theirs && earlier_s > state_s;
-}
-
-/* ---- the small files of a backup --------------------------------------------*/
-
-int backup_db_note_files(sqlite3 *db, const struct buf *paths)
-{
-    sqlite3_stmt *st = NULL;
-    int rc =
-        sqlite3_exec(db, "BEGIN; DELETE FROM " NOTED_FILES, NULL, NULL, NULL);
-
-    if (rc == SQLITE_OK)
-        rc = sqlite3_prepare_v2(
-            db, "INSERT INTO meta VALUES ('backup:' || ?1, 1)", -1, &st, NULL);
-    for (size_t at = 0; rc == SQLITE_OK && at < paths->len;) {
-        const char *path = (const char *)paths->ptr + at;
-
-        at += strlen(path) + 1;
-        sqlite3_bind_text(st, 1, path, -1, SQLITE_STATIC);
-        sqlite3_step(st);
-        rc = sqlite3_reset(st);
-    }
-    sqlite3_finalize(st);
-    return rc == SQLITE_OK ? sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) : rc;
-}
-
-int backup_db_list_missing(sqlite3 *db, int dir, struct backup_omissions *out)
-{
-    sqlite3_stmt *st;
-    int rc = sqlite3_prepare_v2(db, "SELECT substr(name, 8) FROM " NOTED_FILES,
-                                -1, &st, NULL);
-
-    if (rc != SQLITE_OK)
-        return rc;
-    while (sqlite3_step(st) == SQLITE_ROW) {
-        const char *path = (const char *)sqlite3_column_text(st, 0);
-
-        if (path != NULL && faccessat(dir, path, F_OK, 0) != 0)
-            backup_note_omission(out, path);
-    }
-    return sqlite3_finalize(st);
 }
 
 /* ---- blobs that are stored in the database --------------------------------*/
@@ -250,64 +204,4 @@ int backup_db_count_blobs(sqlite3 *db, uint64_t *blobs, uint64_t *bytes)
         *bytes = (uint64_t)sqlite3_column_double(st, 1);
     }
     return sqlite3_finalize(st);
-}
-
-void backup_note_omission(struct backup_omissions *o, const char *name)
-{
-    if (o->count < BACKUP_NAMED_MAX)
-        utf8_copy_text(o->names[o->count], sizeof *o->names, name,
-                       strlen(name));
-    o->count++;
-}
-
-/* Each blob by its latest name, a tag or its hash. */
-#define BLOB_NAMES                                                             \
-    "SELECT coalesce((SELECT CAST(name AS TEXT) FROM names WHERE hash = "      \
-    "b.hash ORDER BY added_ms DESC), (SELECT min(name) FROM tags WHERE hash "  \
-    "= b.hash), lower(hex(hash))) FROM blobs b WHERE "
-
-/* The partial blobs that the node keeps. A blob counts if it is damaged, or if it was requested
- * for itself (owner 0) and no transfer is fetching it. Disks that are read on demand are partial by
- * design, and cached files (owner 3) are not kept. */
-#define INCOMPLETE_BLOBS                                                       \
-    BLOB_NAMES                                                                 \
-    "state = 0 AND "                                                           \
-    "owner <> 3 AND (EXISTS (SELECT 1 FROM meta WHERE name = 'damaged:' || "   \
-    "lower(hex(b.hash))) OR (owner = 0 AND lower(hex(hash)) NOT IN "           \
-    "(SELECT hash FROM transfers WHERE ended_ms = 0))) ORDER BY 1"
-
-/* `sql` begins with BLOB_NAMES. `h` is its parameter, or NULL. */
-static int list_names(sqlite3 *db, const char *sql, const struct hash *h,
-                      struct backup_omissions *out)
-{
-    sqlite3_stmt *st;
-    int rc = sqlite3_exec(db, "SELECT 1 FROM names LIMIT 0", NULL, NULL, NULL);
-
-    /* Old layouts have no names. */
-    if (rc != SQLITE_OK)
-        rc = sqlite3_exec(db, "CREATE TEMP TABLE names (hash, name, added_ms)",
-                          NULL, NULL, NULL);
-    if (rc == SQLITE_OK)
-        rc = sqlite3_prepare_v2(db, sql, -1, &st, NULL);
-    if (rc != SQLITE_OK)
-        return rc;
-    if (h != NULL)
-        sqlite3_bind_blob(st, 1, h->b, HASH_SIZE, SQLITE_STATIC);
-    while (sqlite3_step(st) == SQLITE_ROW) {
-        const char *name = (const char *)sqlite3_column_text(st, 0);
-
-        backup_note_omission(out, name != NULL ? name : "");
-    }
-    return sqlite3_finalize(st);
-}
-
-int backup_db_list_incomplete(sqlite3 *db, struct backup_omissions *out)
-{
-    return list_names(db, INCOMPLETE_BLOBS, NULL, out);
-}
-
-int backup_db_list_blob(sqlite3 *db, const struct hash *h,
-                        struct backup_omissions *out)
-{
-    return list_names(db, BLOB_NAMES "hash = ?1", h, out);
 }

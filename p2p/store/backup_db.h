@@ -13,10 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buf.h"
 #include "base/err.h"
 #include "crypto/hash.h"
-#include "store/backup.h"
 
 /* Translate the latest error of `db`, and set `em` to "WHAT: message". */
 ERR_RESULT enum err backup_db_error(sqlite3 *db, const char *what,
@@ -30,11 +28,6 @@ int backup_db_note_restore(sqlite3 *db, int64_t state_s);
 /* Has `db` been restored since `earlier` was written at `earlier_s`, and to an older state? */
 bool backup_db_is_rolled_back(sqlite3 *db, sqlite3 *earlier, int64_t earlier_s);
 
-/* Record the small files that belong to this backup. `paths` has each path with its NUL. */
-int backup_db_note_files(sqlite3 *db, const struct buf *paths);
-/* Add the recorded files that the open directory `dir` lacks to `out`. Versions before 0.9.0 record none. */
-int backup_db_list_missing(sqlite3 *db, int dir, struct backup_omissions *out);
-
 /* Hash the blobs that are stored in `db`. A damaged or incomplete one gets its bytes from `earlier`,
  * and is counted in `*kept`. If `earlier` lacks it too, it is recorded as damaged. */
 int backup_db_repair_blobs(sqlite3 *db, sqlite3 *earlier, uint64_t *kept);
@@ -44,11 +37,3 @@ int backup_db_mark_damaged(sqlite3 *db, const struct hash *h);
 
 /* Count the complete blobs and their bytes, without the values of documents. */
 int backup_db_count_blobs(sqlite3 *db, uint64_t *blobs, uint64_t *bytes);
-
-/* Count one more omission, and copy its name if it is among the first. */
-void backup_note_omission(struct backup_omissions *o, const char *name);
-/* Add the blobs that the node keeps, but that are incomplete, to `out`. */
-int backup_db_list_incomplete(sqlite3 *db, struct backup_omissions *out);
-/* Add one blob to `out`, by its latest name, a tag or its hash. */
-int backup_db_list_blob(sqlite3 *db, const struct hash *h,
-                        struct backup_omissions *out);

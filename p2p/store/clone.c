@@ -112,7 +112,7 @@ static enum err copy_file(struct cloner *c, int from, int to, const char *name,
         return err_from_errno(errno);
     snprintf(temp, sizeof temp, "%s" CLONE_TEMP_SUFFIX, name);
     (void)unlinkat(to, temp, 0); /* of a copy that was broken off */
-    out = openat(to, temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    out = openat(to, temp, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (out < 0) {
         e = err_from_errno(errno);
         close(in);
@@ -121,6 +121,8 @@ static enum err copy_file(struct cloner *c, int from, int to, const char *name,
     /* The node may replace the file at any time, so only the descriptor has the right size. */
     e = fstat(in, &st) == 0 ? fill_copy(c, in, out, &st, may_copy)
                             : err_from_errno(errno);
+    if (e == ERR_OK && c->on_copied != NULL)
+        e = c->on_copied(c->arg, out);
     close(in);
     if (close(out) != 0 && e == ERR_OK)
         e = err_from_errno(errno);

@@ -18,6 +18,8 @@
 
 struct cloner {
     bool (*is_stopped)(void *arg); /* called every few MiB */
+    /* Unless NULL: called with each complete copy before it gets its name. An error discards it. */
+    enum err (*on_copied)(void *arg, int fd);
     void *arg;
     /* As root, each copy gets this owner. Borrowed. */
     const struct stat *owner;

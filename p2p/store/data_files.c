@@ -1,9 +1,14 @@
 #include "store/data_files.h"
 
 #include <fnmatch.h>
+#include <limits.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "store/lock.h"
+
+#define HEX4 "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
 
 const char *const data_folders[DATA_FOLDERS] = {"keys", "raft"};
 
@@ -15,10 +20,15 @@ struct data_file {
 
 /* Every file that a node creates. The first pattern that matches a path decides. */
 static const struct data_file data_files[] = {
-    {"*.new", DATA_DISPOSABLE}, /* being written */
-    {"*.part", DATA_DISPOSABLE},
-    {"firn.db*", DATA_STORE},
-    {"blobs", DATA_STORE}, /* without unfinished uploads */
+    {"firn.db", DATA_STORE},
+    {"firn.db-*", DATA_STORE},
+    {"firn.db.new*", DATA_STORE}, /* of an unfinished backup */
+    {"blobs", DATA_STORE},        /* without unfinished uploads */
+    {"blobs/[0-9a-f][0-9a-f]", DATA_STORE},
+    {"blobs/packs", DATA_STORE},
+    {"blobs/tmp", DATA_DISPOSABLE},
+    {"blobs/uploads", DATA_DISPOSABLE},
+    {"tmp", DATA_DISPOSABLE}, /* blobs/tmp of earlier versions */
 
     {"access", DATA_COPIED, FORMAT_STATE},
     {"access-lasting", DATA_COPIED, FORMAT_STATE},
@@ -61,8 +71,11 @@ static const struct data_file data_files[] = {
     {"audit.old", DATA_DISPOSABLE},
     {"history", DATA_DISPOSABLE},
     {"logs", DATA_DISPOSABLE},
+    {"logs/own*", DATA_DISPOSABLE},
+    {"logs/" HEX4 "*-" HEX4 "*.*", DATA_DISPOSABLE}, /* of other nodes */
     /* Unfinished downloads from URLs. */
     {"imports", DATA_DISPOSABLE},
+    {"imports/*", DATA_DISPOSABLE},
     /* The node creates these again. */
     {"boot-sequences", DATA_DISPOSABLE},
     {"downloads", DATA_DISPOSABLE},
@@ -75,19 +88,40 @@ static const struct data_file data_files[] = {
     {"*.sock", DATA_DISPOSABLE},
     {"lost+found", DATA_DISPOSABLE},
     /* `firn restore` creates these. */
-    {RESTORE_PREFIX "*", DATA_DISPOSABLE},
+    {RESTORE_COPY, DATA_DISPOSABLE},
+    {RESTORE_PENDING, DATA_DISPOSABLE},
+    {RESTORE_READY, DATA_DISPOSABLE},
     {RESTORE_FORMER_PREFIX "*", DATA_DISPOSABLE},
 
     {"*", DATA_UNLISTED},
 };
 
-static const struct data_file *find(const char *path)
+/* The endings of a file that is being written (base/io.h). */
+static const char *const temp_endings[] = {".new", "." HEX4 HEX4 ".part"};
+
+static const struct data_file *find_listed(const char *path)
 {
     const struct data_file *f = data_files;
 
     while (fnmatch(f->pattern, path, 0) != 0)
         f++;
     return f;
+}
+
+/* An operator's file, such as firn.yaml.new, can have the ending of a temporary one. */
+static const struct data_file *find(const char *path)
+{
+    static const struct data_file temp = {.kind = DATA_DISPOSABLE};
+    char stem[PATH_MAX];
+
+    for (const char *dot = path; (dot = strchr(dot, '.')) != NULL; dot++) {
+        snprintf(stem, sizeof stem, "%.*s", (int)(dot - path), path);
+        for (size_t i = 0; i < sizeof temp_endings / sizeof *temp_endings; i++)
+            if (fnmatch(temp_endings[i], dot, 0) == 0 &&
+                find_listed(stem)->kind != DATA_UNLISTED)
+                return &temp;
+    }
+    return find_listed(path);
 }
 
 enum data_file_kind data_file_kind(const char *path)

@@ -8,10 +8,9 @@
 #include "base/err.h"
 
 /* The directories that a restore creates in a data directory; see restore/target.h. */
-#define RESTORE_PREFIX "restore-"
-#define RESTORE_COPY RESTORE_PREFIX "copy"
-#define RESTORE_READY RESTORE_PREFIX "ready"
-#define RESTORE_PENDING RESTORE_PREFIX "pending" /* the marker */
+#define RESTORE_COPY "restore-copy"
+#define RESTORE_READY "restore-ready"
+#define RESTORE_PENDING "restore-pending" /* the marker */
 #define RESTORE_FORMER_PREFIX "before-restore-"
 
 /* Take the lock on the open file "lock", without waiting. Closing `fd` releases it.

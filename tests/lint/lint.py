@@ -41,7 +41,7 @@ ARROWS: dict[str, set[str]] = {
     "crypto": {"base"},
     "trust": LOW,
     "limits": LOW,
-    "store": LOW,
+    "store": {*LOW, "formats"},
     "quic": LOW,
     "dht": LOW,
     "discovery": {*LOW, "dht"},

@@ -41,7 +41,7 @@ uint64_t pack_id_of(int64_t location)
     return -(uint64_t)location / PACK_MAX_BYTES;
 }
 
-static size_t offset_of(int64_t location)
+size_t pack_offset_of(int64_t location)
 {
     return -(uint64_t)location % PACK_MAX_BYTES;
 }
@@ -297,8 +297,8 @@ enum err pack_load_record(struct store *s, int64_t location,
     errno = 0;
     if (bytes == NULL)
         e = ERR_NOMEM;
-    else if (read_bytes(fd, bytes, size, offset_of(location) + PACK_HEADER) <
-                 size ||
+    else if (read_bytes(fd, bytes, size,
+                        pack_offset_of(location) + PACK_HEADER) < size ||
              !build_tree(bytes, size, h))
         e = ERR_CORRUPT;
     *is_unreadable = e == ERR_CORRUPT && errno != 0;
@@ -344,8 +344,9 @@ bool pack_read(struct store *s, struct pack_reader *r, int64_t location,
             open_pack(s, id, PACK_RECORDS, O_RDONLY, &r->fd) == ERR_OK)
             r->id = id;
     }
-    return r->id != 0 && read_bytes(r->fd, out, size,
-                                    offset_of(location) + PACK_HEADER) == size;
+    return r->id != 0 &&
+           read_bytes(r->fd, out, size,
+                      pack_offset_of(location) + PACK_HEADER) == size;
 }
 
 enum err pack_hash_record(int fd, int64_t location, uint64_t size,
@@ -360,7 +361,8 @@ enum err pack_hash_record(int fd, int64_t location, uint64_t size,
     if (bytes == NULL)
         return ERR_NOMEM;
     errno = 0;
-    if (read_bytes(fd, bytes, size, offset_of(location) + PACK_HEADER) == size)
+    if (read_bytes(fd, bytes, size, pack_offset_of(location) + PACK_HEADER) ==
+        size)
         hash_bytes(bytes, size, out);
     else
         e = errno != 0 ? ERR_IO : ERR_MISMATCH;

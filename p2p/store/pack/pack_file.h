@@ -27,9 +27,10 @@ struct store;
 #define PACK_MAX_BYTES ((size_t)16 << 20) /* of a file */
 #define PACK_MAX_RECORDS 1024 /* follows from the least size of a record */
 
-/* The location of the record at `offset`, and the id of its pack. */
+/* The location of the record at `offset`, and the two parts of a location. */
 int64_t pack_location(uint64_t id, size_t offset);
 uint64_t pack_id_of(int64_t location);
+size_t pack_offset_of(int64_t location);
 
 enum pack_file_kind { PACK_RECORDS, PACK_MARKER };
 

@@ -14,6 +14,8 @@
 #include "base/minmax.h"
 #include "crypto/key.h"
 #include "store/backup_db.h"
+#include "store/backup_files.h"
+#include "store/backup_names.h"
 #include "store/data_files.h"
 #include "store/db.h"
 #include "store/db_check.h"
@@ -39,7 +41,20 @@ static void format_path(const struct restore_work *w, const char *name,
 
 /* ---- small files ----------------------------------------------------------*/
 
-/* State files have no checksum, so only gross damage is found, such as truncation or zeros. */
+/* The record of the small files is outdated once a node has run on the source. A node leaves its lock
+ * and its reserve; the former data of an earlier restore has only the reserve. */
+static bool has_record(const struct restore_work *w)
+{
+    return w->from_lock < 0 && faccessat(w->from, "reserve", F_OK, 0) != 0;
+}
+
+static enum err check_hash(const struct restore_work *w, const char *name)
+{
+    return has_record(w) ? backup_files_check(w->db, w->from, w->copy, name)
+                         : ERR_OK;
+}
+
+/* Without a recorded hash, only gross damage is found, such as truncation or zeros. */
 static enum err check_state_file(const struct restore_work *w, const char *name)
 {
     int fd = openat(w->copy, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -74,26 +89,31 @@ static enum err read_key(const struct restore_work *w, const char *name,
     return e == ERR_PARSE || e == ERR_INVALID ? ERR_MISMATCH : e;
 }
 
-static enum err check_small_file(struct restore_work *w, const char *name)
+static enum err check_format(const struct restore_work *w, const char *name)
 {
     char path[PATH_SIZE];
     struct node_id id;
-    enum err e = ERR_OK;
 
     format_path(w, name, path);
     switch (data_file_format(name)) {
     case FORMAT_STATE:
-        e = check_state_file(w, name);
-        break;
+        return check_state_file(w, name);
     case FORMAT_KEY:
-        e = read_key(w, name, &id);
-        break;
+        return read_key(w, name, &id);
     case FORMAT_DUMP:
-        e = w->r->check_dump(path);
-        break;
+        return w->r->check_dump(path);
     case FORMAT_OTHER:
         break;
     }
+    return ERR_OK;
+}
+
+static enum err check_small_file(struct restore_work *w, const char *name)
+{
+    enum err e = check_hash(w, name);
+
+    if (e == ERR_OK)
+        e = check_format(w, name);
     if (e == ERR_MISMATCH)
         backup_note_omission(&w->r->damaged, name);
     else if (e != ERR_OK)
@@ -124,16 +144,17 @@ static enum err check_small_files(struct restore_work *w, const char *prefix)
     return e;
 }
 
+/* Any bytes make a key, so a changed one would give another node. */
 static enum err check_identity(struct restore_work *w)
 {
-    enum err e = read_key(w, "key", &w->r->id);
-
-    if (e == ERR_OK)
+    if (read_key(w, "key", &w->r->id) == ERR_OK &&
+        check_hash(w, "key") == ERR_OK)
         return ERR_OK;
-    err_set(w->em,
-            "%s is damaged: the node's identity, the file key, cannot be read; "
-            "use another backup",
-            w->r->from);
+    err_set(
+        w->em,
+        "%s is damaged: the node's identity, the file key, has changed or is "
+        "unreadable; use another backup",
+        w->r->from);
     return ERR_MISMATCH;
 }
 
@@ -202,9 +223,8 @@ static enum err check_db(struct restore_work *w)
     rc = db_find_fault(w->db, fault);
     if (rc == SQLITE_CORRUPT)
         backup_note_omission(&w->r->damaged, "firn.db");
-    /* The list is outdated once a node has run on the source. */
-    if (rc == SQLITE_OK && w->from_lock < 0)
-        rc = backup_db_list_missing(w->db, w->copy, &w->r->damaged);
+    if (rc == SQLITE_OK && has_record(w))
+        rc = backup_files_list_missing(w->db, w->copy, &w->r->damaged);
     if (rc == SQLITE_OK)
         rc = backup_db_note_restore(w->db, (int64_t)(w->r->backup_ms / 1000));
     return rc == SQLITE_OK || rc == SQLITE_CORRUPT ? ERR_OK : db_failed(w);
@@ -212,10 +232,10 @@ static enum err check_db(struct restore_work *w)
 
 enum err restore_check_state(struct restore_work *w)
 {
-    enum err e = check_identity(w);
+    enum err e = check_db(w);
 
     if (e == ERR_OK)
-        e = check_db(w);
+        e = check_identity(w);
     if (e == ERR_OK)
         e = check_small_files(w, "");
     for (size_t i = 0; e == ERR_OK && i < DATA_FOLDERS; i++) {
@@ -223,6 +243,12 @@ enum err restore_check_state(struct restore_work *w)
 
         snprintf(prefix, sizeof prefix, "%s/", data_folders[i]);
         e = check_small_files(w, prefix);
+    }
+    if (e == ERR_OK) {
+        int rc = backup_files_forget(w->db);
+
+        if (rc != SQLITE_OK && rc != SQLITE_CORRUPT)
+            e = db_failed(w);
     }
     w->r->is_member = faccessat(w->copy, "cluster", F_OK, 0) == 0;
     return e;
@@ -323,8 +349,7 @@ static enum err verify_blob(struct verifier *v, sqlite3_stmt *row)
         err_set(v->w->em, "verify the copied blobs: %s", err_text(e));
         return e;
     }
-    if (backup_db_list_blob(v->w->db, &h, &v->w->r->damaged) != SQLITE_OK)
-        return db_failed(v->w);
+    backup_note_blob(&v->w->r->damaged, v->w->db, v->blobs, &h);
     /* A node verifies a record of a pack whenever it reads it. */
     return content >= 0 ? buf_add(&v->marked, &h, sizeof h) : ERR_OK;
 }
@@ -372,7 +397,7 @@ enum err restore_check_blobs(struct restore_work *w)
 
     buf_init(&v.marked, SIZE_MAX / 2);
     if (e == ERR_OK &&
-        backup_db_list_incomplete(w->db, &r->incomplete) != SQLITE_OK)
+        backup_list_incomplete(w->db, v.blobs, &r->incomplete) != SQLITE_OK)
         e = db_failed(w);
     if (e == ERR_OK)
         e = verify_blobs(&v);

@@ -1,7 +1,7 @@
 /* Copying the files of a backup into RESTORE_COPY.
  *
  * The source can also be a copy or a snapshot of a data directory, so files that `firn backup`
- * omits, such as the Raft log, are copied too. */
+ * omits, such as the Raft log, are copied too. They never replace a file of the operator. */
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -14,7 +14,7 @@
 
 #include "base/io.h"
 #include "base/minmax.h"
-#include "store/backup_db.h"
+#include "store/backup_names.h"
 #include "store/clone.h"
 #include "store/files.h"
 #include "store/lock.h"
@@ -48,7 +48,9 @@ static const char *const omitted[] = {
     "firn.db.new*",
     "blobs/tmp",
     "*" CLONE_TEMP_SUFFIX,
-    RESTORE_PREFIX "*",
+    RESTORE_COPY,
+    RESTORE_PENDING,
+    RESTORE_READY,
     RESTORE_FORMER_PREFIX "*",
 };
 
@@ -116,6 +118,13 @@ static enum err copy_file(struct tree_copy *c, int from, int to,
     return e == ERR_OK && report_and_poll(c) ? ERR_CANCELLED : e;
 }
 
+static void note_path(const struct tree_copy *c, struct backup_omissions *list,
+                      const char *path)
+{
+    if (!c->is_dry)
+        backup_note_omission(list, path);
+}
+
 static enum err copy_folder(struct tree_copy *c, int from, int to,
                             const char *name, const char *path, int depth);
 
@@ -136,15 +145,17 @@ static enum err copy_entries(struct tree_copy *c, int from, int to,
         snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
         if (is_omitted(path) || strcmp(path, "blobs") == 0)
             continue;
-        if (fstatat(from, ent->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        if (restore_target_keeps(&c->w->target, path))
+            note_path(c, &c->w->r->unlisted, path);
+        else if (fstatat(from, ent->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
             e = restore_failed(c->w->em, "read", path);
         else if (S_ISREG(st.st_mode))
             e = copy_file(c, from, to, ent->d_name, path, &st);
         else if ((S_ISDIR(st.st_mode) && depth < DEPTH_MAX) ||
                  may_be_link(path))
             e = copy_folder(c, from, to, ent->d_name, path, depth + 1);
-        else if (!S_ISSOCK(st.st_mode) && !c->is_dry)
-            backup_note_omission(&c->w->r->skipped, path);
+        else if (!S_ISSOCK(st.st_mode))
+            note_path(c, &c->w->r->skipped, path);
     }
     if (listed != ERR_OK)
         e = restore_failed(c->w->em, "list", c->w->r->from);
@@ -194,6 +205,32 @@ static void init_copy(struct tree_copy *c, struct restore_work *w)
                                        .owner = &c->owner}};
 }
 
+/* The member may have acknowledged entries that this log lacks, so it must not vote with it. See
+ * raft/consensus.c. */
+static enum err mark_raft_log(struct restore_work *w)
+{
+    struct stat owner;
+    int raft = -1, mark;
+    enum err e;
+
+    if (faccessat(w->copy, "raft/metadata1", F_OK, 0) != 0 &&
+        faccessat(w->copy, "raft/metadata2", F_OK, 0) != 0 && errno == ENOENT)
+        return ERR_OK;
+    e = restore_open_folder(w->copy, "raft", &raft, w->em);
+    if (e != ERR_OK)
+        return e;
+    restore_target_owner(&w->target, raft, &owner);
+    /* The source can have the mark already. */
+    mark =
+        openat(raft, "restored", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (mark >= 0 ? !clone_owner(mark, "", &owner) : errno != EEXIST)
+        e = restore_failed(w->em, "create", "raft/restored");
+    if (mark >= 0)
+        close(mark);
+    close(raft);
+    return e;
+}
+
 enum err restore_copy_state(struct restore_work *w)
 {
     struct tree_copy c;
@@ -204,7 +241,9 @@ enum err restore_copy_state(struct restore_work *w)
     e = copy_folder(&c, w->from, -1, "blobs", "blobs", 1);
     w->blob_bytes = c.done;
     init_copy(&c, w);
-    return e == ERR_OK ? copy_entries(&c, w->from, w->copy, "", 0) : e;
+    if (e == ERR_OK)
+        e = copy_entries(&c, w->from, w->copy, "", 0);
+    return e == ERR_OK ? mark_raft_log(w) : e;
 }
 
 /* Can the copy take less space than the backup, because of reflinks or compression? */

@@ -2,8 +2,8 @@
  *
  *     lock -> copy and check the database and keys -> copy and check the blobs -> flush -> switch
  *
- * The former data moves into a subdirectory of the data directory. After a failure, it is in its
- * place again. After a crash, the node either has its former data or refuses to start, until the
+ * The former data moves into a subdirectory of the data directory; files that no node creates stay.
+ * After a failure, it is in its place again. After a crash, the node either has its former data or refuses to start, until the
  * restore is repeated.
  *
  * Thread: any; blocks. */
@@ -54,6 +54,8 @@ struct restore {
     struct backup_omissions incomplete;
     /* Entries of `from` that are neither regular files nor directories, and are not restored. */
     struct backup_omissions skipped;
+    /* Files of the operator in `from` that are not restored, because `to` has its own. */
+    struct backup_omissions unlisted;
 };
 
 /* ERR_INVALID    `from` is no backup, `to` is no data directory, or one contains the other

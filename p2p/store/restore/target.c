@@ -67,10 +67,20 @@ static const char *next_name(const struct buf *names, size_t *at)
     return name;
 }
 
-/* A node creates no such entry. Hidden ones include a file system's snapshots. */
-static bool is_foreign(const char *name)
+/* Such entries include a file system's snapshots, and the holders in a volume. */
+static bool is_hidden(const char *name)
 {
     return name[0] == '.' || strcmp(name, "lost+found") == 0;
+}
+
+/* Is this entry of the data directory, or of its `volume`, the operator's own? */
+static bool is_unlisted(const char *volume, const char *name)
+{
+    char path[LINK_SIZE + NAME_MAX];
+
+    snprintf(path, sizeof path, "%s%s%s", volume != NULL ? volume : "",
+             volume != NULL ? "/" : "", name);
+    return data_file_kind(path) == DATA_UNLISTED;
 }
 
 /* ---- opening --------------------------------------------------------------*/
@@ -125,7 +135,7 @@ static enum err check_contents(const struct restore_target *t, const char *path,
         return ERR_OK;
     e = list_names(t->root, &names, em);
     while (e == ERR_OK && (name = next_name(&names, &at)) != NULL) {
-        if (is_foreign(name) || data_file_kind(name) != DATA_UNLISTED)
+        if (is_hidden(name) || !is_unlisted(NULL, name))
             continue;
         err_set(em,
                 "%s is not a data directory: it contains other files (%.80s); "
@@ -194,6 +204,23 @@ bool restore_target_contains(const struct restore_target *t, int dir)
     return restore_is_inside(dir, &t->owner);
 }
 
+bool restore_target_keeps(const struct restore_target *t, const char *path)
+{
+    const char *name = path, *volume = NULL;
+
+    for (size_t i = 0; i < RESTORE_VOLUMES; i++) {
+        size_t len = strlen(restore_volumes[i]);
+
+        if (t->is_volume[i] && has_prefix(path, restore_volumes[i]) &&
+            path[len] == '/') {
+            volume = restore_volumes[i];
+            name = path + len + 1;
+        }
+    }
+    return strchr(name, '/') == NULL && is_unlisted(volume, name) &&
+           has_entry(t->root, path);
+}
+
 void restore_target_close(struct restore_target *t, bool is_restored)
 {
     /* A pid in the lock tells the next node that its predecessor has crashed. */
@@ -212,8 +239,16 @@ void restore_target_close(struct restore_target *t, bool is_restored)
 
 /* ---- moving entries -------------------------------------------------------*/
 
-static bool stays_in_root(const struct restore_target *t, const char *name)
+/* `from` is the subdirectory that has the entry. The operator's files move only into the data
+ * directory, as from the copy of a snapshot. */
+static bool stays(const struct restore_target *t, const char *from,
+                  const char *volume, const char *name)
 {
+    if (is_hidden(name) ||
+        (strcmp(from, ".") == 0 && is_unlisted(volume, name)))
+        return true;
+    if (volume != NULL)
+        return false;
     for (size_t i = 0; i < RESTORE_VOLUMES; i++)
         if (t->is_volume[i] && strcmp(name, restore_volumes[i]) == 0)
             return true;
@@ -268,7 +303,7 @@ static enum err move_entries(const struct restore_target *t, const char *from,
     if (e == ERR_OK)
         e = list_names(dirs[0], &names, em);
     while (e == ERR_OK && (name = next_name(&names, &at)) != NULL)
-        if (!is_foreign(name) && (volume != NULL || !stays_in_root(t, name)))
+        if (!stays(t, from, volume, name))
             e = move_entry(dirs[0], dirs[1], name, em);
     buf_clear(&names);
     for (size_t i = 2; i-- > 0;) {

@@ -8,6 +8,8 @@
  *     restore-ready, restore-pending  the copied entries are moving out of restore-ready
  *     before-restore-TIME             restore-pending after the switch
  *
+ * Entries that no node creates (store/data_files.h) are the operator's, and stay in place.
+ *
  * A volume is a subdirectory, such as blobs/, that is a link or a mount point. It stays in place,
  * and has hidden subdirectories for its copy and its former entries. The directories above have
  * links to those, so each of them reads like a data directory.
@@ -46,6 +48,9 @@ ERR_RESULT enum err restore_target_open(struct restore_target *t,
 
 /* Is the open directory `dir` the data directory or one of its volumes, or inside one? */
 bool restore_target_contains(const struct restore_target *t, int dir);
+
+/* Does the data directory have an entry of the operator at the relative `path`? The copy must lack it. */
+bool restore_target_keeps(const struct restore_target *t, const char *path);
 
 /* Find the owner for a new entry of the open directory `dir`. It is the owner of `dir`, because a
  * volume can have another one than the data directory. If that is root, as on a new file system, it

@@ -36,6 +36,14 @@ async function backup(node, dir) {
   return lines(got.out)[0];
 }
 
+/** The result of a backup that finishes with a gap, and its messages in `err`. */
+async function incompleteBackup(node, dir, ...flags) {
+  const { code: exit, out, err } = await node.cli(['backup', dir, '--json', ...flags]);
+  assert.equal(exit, code.mismatch, err);
+  assert.match(err, /the backup in .* is incomplete/);
+  return { ...lines(out)[0], err };
+}
+
 /** A node on a copy of the backup, as an operator restores it. */
 async function restored(t, dir, { flags = [], ...options } = {}) {
   const to = join(tempDir(t), 'data');
@@ -120,9 +128,10 @@ test('every file of a node that has used every feature is copied, or listed as d
   await succeed(['restore', dir, '--data-dir', tempDir(t)]);
   writeFileSync(join(node.dir, 'novelty'), '');
   assert.deepEqual((await copy()).unlisted, { count: 1, names: ['novelty'] });
+  assert.match((await succeed(['backup', dir, '--data-dir', node.dir])).err, /^Not copied, .*: novelty\n$/);
 });
 
-test('a backup has the keys that were just written, or warns', async (t) => {
+test('a backup has the keys that were just written, or fails', async (t) => {
   const nodes = await startNodes(t, ['voter', 'follower'], { discovery: ['exchange'] });
   const [voter, node] = nodes;
   const dir = join(tempDir(t), 'backup');
@@ -135,9 +144,9 @@ test('a backup has the keys that were just written, or warns', async (t) => {
 
   await voter.stop();
   assert.doesNotMatch((await succeed(['backup', `${dir}.stopped`, '--data-dir', voter.dir])).err, warning);
-  assert.match((await node.succeed(['backup', `${dir}.alone`])).err, warning);
+  assert.match((await incompleteBackup(node, `${dir}.alone`)).err, warning);
   await node.kill9();
-  assert.match((await succeed(['backup', `${dir}.crashed`, '--data-dir', node.dir])).err, warning);
+  assert.match((await incompleteBackup(node, `${dir}.crashed`, '--data-dir', node.dir)).err, warning);
 
   const copy = await restored(t, dir);
   await copy.succeed(['cluster', 'recover', '--yes']);
@@ -213,7 +222,7 @@ test('changes beside many keys are appended, and a backup or a crash keeps them'
   assert.equal((await callKey(node, 'GET', 'key')).value, 'appended');
 });
 
-test('a backup warns of writes that are only in the Raft log, and its remedies keep them', async (t) => {
+test('a backup fails for writes that are only in the Raft log, and its remedies keep them', async (t) => {
   const [voter, node] = await startCluster(t, 2);
   const dir = join(tempDir(t), 'backup');
   const recover = async (member) => {
@@ -230,10 +239,11 @@ test('a backup warns of writes that are only in the Raft log, and its remedies k
   await node.restart();
   await until('the log is loaded', async () => (await keysOf(node)).voters.length === 1);
   await node.stop();
-  assert.match((await succeed(['backup', dir, '--data-dir', node.dir])).err,
+  assert.match((await incompleteBackup(node, dir, '--data-dir', node.dir)).err,
     /may lack the latest writes.*`cp -a`.*`firn cluster recover`/);
 
   const copy = await restored(t, node.dir);
+  await copy.untilLogged(/rejoins Raft: it was restored from a snapshot/);
   await recover(copy);
   // The first backup is dated after the copy's state, so a backup would refuse to overwrite it.
   const complete = join(tempDir(t), 'backup');
@@ -255,7 +265,7 @@ test('a backup names a damaged file that it copies, until the file is repaired',
   await node.addBytes(content('intact', 1_000_000));
   writeFileSync(fileOf(node, hash), noise(8192), { flag: 'r+' });
   for (const round of [1, 2])
-    assert.deepEqual((await backup(node, dir)).incomplete, { count: 1, names: [hash] }, `backup ${round}`);
+    assert.deepEqual((await incompleteBackup(node, dir)).incomplete, { count: 1, names: [hash] }, `backup ${round}`);
   assert.notEqual(await stateOf(await restored(t, dir), hash), 'complete');
 
   await node.cli(['verify', hash]);
@@ -405,9 +415,9 @@ test('a backup keeps its copy of a file that the node has lost or damaged', { sk
     assert.match(err, /Warning: 2 files are damaged or incomplete on the node/);
   }
 
-  const first = await succeed(['backup', `${dir}.first`, '--data-dir', node.dir, '--json']);
-  assert.deepEqual(lines(first.out)[0].incomplete, { count: 1, names: [lost] });
-  assert.match(first.err, new RegExp(`Warning: the backup has no complete copy of ${lost}`));
+  const first = await incompleteBackup(node, `${dir}.first`, '--data-dir', node.dir);
+  assert.deepEqual(first.incomplete, { count: 1, names: [lost] });
+  assert.match(first.err, new RegExp(`The backup has no complete copy of ${lost}`));
 
   const copy = await restored(t, dir);
   for (const [i, hash] of [lost, overwritten, touched].entries())
@@ -430,9 +440,9 @@ test('a truncated or hard-linked earlier copy of a file is not taken for a compl
     assert.equal((await node.cli(['verify', hash])).code, code.mismatch);
   }
 
-  const { kept, incomplete } = await backup(node, linked);
+  const { kept, incomplete } = await incompleteBackup(node, linked);
   assert.deepEqual([kept, incomplete.count], [0, 2]);
-  assert.ok((await backup(node, dir)).incomplete.names.includes(truncated));
+  assert.ok((await incompleteBackup(node, dir)).incomplete.names.includes(truncated));
   // A backup does not read a copy that has the right size, so the restore must verify it.
   const copy = await restored(t, dir, { flags: ['--force'] });
   await until('the restored node has noticed the damage', async () => await stateOf(copy, flipped) === 'partial');
@@ -471,7 +481,7 @@ test('a backup keeps its copy of a small file or value that is damaged in the da
     const { kept, incomplete } = await backup(node, dir);
     assert.deepEqual([kept, incomplete.count], [3, 0], `backup ${round}`);
   }
-  assert.equal((await backup(node, `${dir}.first`)).incomplete.count, 3);
+  assert.equal((await incompleteBackup(node, `${dir}.first`)).incomplete.count, 3);
   const copy = await restored(t, dir);
   assert.deepEqual([String(await copy.getBytes(unread.hash)), String(await copy.getBytes(verified.hash)),
     await copy.quiet('docs', 'get', 'notes', 'key')], texts);
@@ -487,7 +497,7 @@ test('a backup takes no small file from a damaged earlier copy', { skip: lacking
   await damageDatabase(node, texts[0], texts[1]);
   assert.equal((await node.cli(['verify', verified])).code, code.mismatch);
 
-  const { kept, incomplete } = await backup(node, dir);
+  const { kept, incomplete } = await incompleteBackup(node, dir);
   assert.deepEqual([kept, incomplete.names], [0, [unread, verified].sort()]);
   const copy = await restored(t, dir);
   for (const hash of [unread, verified]) assert.equal(await stateOf(copy, hash), 'partial');
@@ -588,8 +598,8 @@ test('a backup replaces its truncated copy of a pack, and does not rely on a har
     writeFileSync(path, noise(statSync(path).size));
   }
   await node.cli(['verify', 'site']);
-  const { kept, incomplete } = await backup(node, linked);
-  assert.deepEqual([kept, incomplete.count], [0, 3]);
+  const { kept, incomplete } = await incompleteBackup(node, linked);
+  assert.deepEqual([kept, incomplete.names.sort()], [0, ['site/a', 'site/b', 'site/c']]);
 });
 
 // A hard link shares the node's damage, and looks independent once the node has removed the pack.
@@ -606,7 +616,7 @@ test('a backup does not keep a damaged record of its earlier pack', async (t) =>
   flipBit(join(dir, packs[0]), 50_000);
   for (const pack of packs) writeFileSync(join(node.dir, pack), noise(statSync(join(dir, pack)).size));
   assert.equal((await node.cli(['verify', 'site'])).code, code.mismatch);
-  const { kept, incomplete } = await backup(node, dir);
+  const { kept, incomplete } = await incompleteBackup(node, dir);
   assert.deepEqual([kept, incomplete.count], [2, 1]);
   await node.stop();
   await succeed(['restore', dir, '--data-dir', join(tempDir(t), 'data')]);
@@ -655,6 +665,8 @@ test('a transfer that was under way goes on from the backup', async (t) => {
     (await node.transfer(id)).bytes_done > 100_000);
   const dir = join(tempDir(t), 'backup');
   assert.equal((await backup(node, dir)).incomplete.count, 0);
+  await node.succeed(['cancel', id]);
+  assert.equal((await backup(node, `${dir}.cancelled`)).incomplete.count, 0);
   await node.kill9();
   const copy = await restored(t, dir);
   await copy.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });

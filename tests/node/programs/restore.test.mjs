@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { Client, code, fails, lines, succeed } from '../lib/cli.mjs';
-import { clusterOf, startNode, untilVoters } from '../lib/cluster.mjs';
+import { clusterOf, keysOf, startNode } from '../lib/cluster.mjs';
 import { pattern, writeFiles } from '../lib/content.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
 import { lacking } from '../lib/installed.mjs';
@@ -82,9 +82,32 @@ test('a restore returns the node to its backup, and a restore of the former data
   assert.match((await succeed(['restore', former, '--data-dir', dir])).out, /former data of 1 earlier restore,/);
   assert.deepEqual(filesOf(former), formerFiles);
   await node.restart();
-  await untilVoters([node], 1);
+  // The member may have acknowledged writes since, so even a sole voter does not continue its log.
+  await node.untilLogged(/rejoins Raft: it was restored from a snapshot/);
+  assert.equal((await keysOf(node)).state, 'waiting');
+  await node.succeed(['cluster', 'recover', '--yes']);
   assert.deepEqual(await node.getBytes(made.later.hash), made.later.bytes);
   assert.equal(await node.output(['kv', 'get', 'motd']), 'later');
+});
+
+test('the operator\'s own files stay in place, and those of a snapshot replace none', async (t) => {
+  const { top, dir, args } = copyHost(t);
+  const snapshot = join(top, 'snapshot');
+  const own = { 'firn.yaml': 'now', 'firn.yaml.new': 'a draft', 'firn.db.bak': 'a copy', 'restore-notes': 'notes',
+    'vms/web.qcow2': 'a disk', 'vms.iso.part': 'a download', 'blobs/vms/db.qcow2': 'a disk on the volume' };
+  const read = (names) => Object.fromEntries(names.map((name) => [name, readFileSync(join(dir, name), 'utf8')]));
+  copyDir(dir, snapshot);
+  renameSync(join(dir, 'blobs'), join(top, 'volume'));
+  symlinkSync(join(top, 'volume'), join(dir, 'blobs'));
+  writeFiles(dir, { ...own, 'tokens.new': 'of the node' });
+  await succeed(args);
+  assert.deepEqual(read(Object.keys(own)), own);
+  assert.ok(existsSync(join(formerDirsOf(dir)[0], 'tokens.new')));
+
+  writeFiles(snapshot, { 'firn.yaml': 'earlier', 'vms/web.qcow2': 'earlier', 'blobs/vms/db.qcow2': 'earlier', deleted: 'since' });
+  const { unlisted } = lines((await succeed(['restore', snapshot, '--data-dir', dir, '--json'])).out)[0];
+  assert.deepEqual(unlisted.names.sort(), ['blobs/vms', 'firn.yaml', 'vms']);
+  assert.deepEqual(read([...Object.keys(own), 'deleted']), { ...own, deleted: 'since' });
 });
 
 test('after the restore of an older backup, the backup job does not overwrite a newer one', async (t) => {
@@ -111,7 +134,8 @@ test('a new host gets its directory, and the result is printed for programs too'
   const { out, err } = await succeed(['restore', made.backup, '--data-dir', dir, '--json']);
   const { backup_time: time, blobs, bytes, ...rest } = lines(out)[0];
   const none = { count: 0, names: [] };
-  assert.deepEqual(rest, { data_dir: dir, id: made.node.id, former: [], damaged: none, incomplete: none, skipped: none });
+  assert.deepEqual(rest, { data_dir: dir, id: made.node.id, former: [], damaged: none, incomplete: none, skipped: none,
+    unlisted: none });
   assert.equal(Date.parse(time) / 1000, Math.floor(statSync(join(made.backup, 'firn.db')).mtimeMs / 1000));
   assert.ok(blobs >= 5 && bytes > SPARSE.length, out);
   assert.equal(err, '');
@@ -198,6 +222,11 @@ test('a directory that is no backup, or no data directory, changes nothing', asy
 
 const packOf = (dir) => join(dir, 'blobs/packs', readdirSync(join(dir, 'blobs/packs'))[0]);
 const flipIn = (path, text) => flipBit(path, readFileSync(path).indexOf(text));
+/** Changes one hexadecimal digit to another, which no check of the format notices. */
+function changeDigit(path) {
+  const text = readFileSync(path, 'latin1');
+  writeFileSync(path, text.replace(/\d(?=\D*$)/, (digit) => `${digit ^ 1}`), 'latin1');
+}
 const zero = (path) => writeFileSync(path, Buffer.alloc(statSync(path).size));
 
 /** For each kind of damage: what causes it, and the name that is reported. */
@@ -206,9 +235,10 @@ const DAMAGE = {
   'a truncated blob': [(dir) => truncateSync(fileOf({ dir }, made.saved.hash), 70_000), 'saved'],
   'a missing blob': [(dir) => rmSync(fileOf({ dir }, made.saved.hash)), 'saved'],
   'data in a hole': [(dir) => flipBit(fileOf({ dir }, made.filled.sparse.hash), 4 << 20), '(image:)?os'],
-  'a flipped bit in a pack': [(dir) => flipBit(packOf(dir), 1000), '[0-9a-f]{64}'],
+  'a flipped bit in a pack': [(dir) => flipBit(packOf(dir), 1000), 'site/[ab]'],
   'a flipped bit in a small file': [(dir) => flipIn(join(dir, 'firn.db'), SMALL), 'small'],
   'a flipped bit in the consistent keys': [(dir) => flipIn(join(dir, 'raft/state'), 'motd'), 'raft/state'],
+  'a changed digit in the Raft member state': [(dir) => changeDigit(join(dir, 'raft/member')), 'raft/member'],
   'a truncated member list': [(dir) => truncateSync(join(dir, 'cluster'), 100), 'cluster'],
   'a missing member list': [(dir) => rmSync(join(dir, 'cluster')), 'cluster'],
   'missing keys of documents': [(dir) => rmSync(join(dir, 'keys'), { recursive: true }), 'keys/author, keys/doc-'],
@@ -228,7 +258,8 @@ for (const [kind, [damage, name]] of Object.entries(DAMAGE)) {
 
 test('a backup without a usable identity or database is refused, even with --force', { skip: lacking('sqlite3') }, async (t) => {
   for (const [damage, exit, message] of [
-    [(dir) => zero(join(dir, 'key')), code.mismatch, /the file key, cannot be read/],
+    [(dir) => zero(join(dir, 'key')), code.mismatch, /the file key, has changed or is unreadable/],
+    [(dir) => changeDigit(join(dir, 'key')), code.mismatch, /the file key, has changed/],
     [(dir) => zero(join(dir, 'firn.db')), code.mismatch, /firn\.db cannot be read/],
     [(dir) => truncateSync(join(dir, 'firn.db'), 0), code.mismatch, /firn\.db is empty/],
     [(dir) => truncateSync(join(dir, 'firn.db'), 20_480), code.mismatch, /firn\.db/],
@@ -240,13 +271,35 @@ test('a backup without a usable identity or database is refused, even with --for
   }
 });
 
+test('a later backup replaces its damaged copy of a small file', async (t) => {
+  const { dir, backup, args } = copyHost(t);
+  const [path, backUp] = [join(backup, 'cluster'), ['backup', backup, '--data-dir', dir]];
+  await succeed(backUp);
+  changeDigit(path);
+  execFileSync('touch', ['-r', join(dir, 'cluster'), path]);
+  await succeed(backUp);
+  assert.deepEqual(readFileSync(path), readFileSync(join(dir, 'cluster')));
+  await succeed(args);
+});
+
+test('the former data of a node that was started on a copy of its backup is restored', async (t) => {
+  const { top, backup } = copyHost(t);
+  const dir = join(top, 'copy');
+  copyDir(backup, dir);
+  const node = await startNode(t, { dir });
+  await node.succeed(['cluster', 'recover', '--yes']);
+  await node.stop();
+  await succeed(['restore', backup, '--data-dir', dir]);
+  await succeed(['restore', formerDirsOf(dir)[0], '--data-dir', dir]);
+});
+
 test('after --force, the node repairs a damaged blob from a peer, and a later restore only warns', async (t) => {
   const { top, dir, backup, args } = copyHost(t);
   const { hash, bytes } = made.saved;
   flipBit(fileOf({ dir: backup }, hash), 70_000);
   assert.deepEqual(lines((await succeed([...args, '--force', '--json'])).out)[0].damaged, { count: 1, names: ['saved'] });
 
-  await succeed(['backup', join(top, 'next'), '--data-dir', dir]);
+  await fails(['backup', join(top, 'next'), '--data-dir', dir, '-q'], code.mismatch, /no complete copy of saved/);
   const { err } = await succeed(['restore', join(top, 'next'), '--data-dir', dir, '-q']);
   assert.match(err, /warning: the backup has no complete copy of saved/);
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -139,6 +139,24 @@ for (const [layout, layOut] of Object.entries(LAYOUTS)) {
   });
 }
 
+test('a backup that is killed between its small files and its database is restored, and still checked', async (t) => {
+  const top = tempDir(t);
+  const [source, backup, dir] = ['source', 'backup', 'data'].map((name) => join(top, name));
+  const args = ['restore', backup, '--data-dir', dir];
+  const backUp = (env) => firn(['backup', backup, '--data-dir', source], { env });
+  copyDir(made.dir, source);
+  copyDir(made.backup, backup);
+  // The first steps create the 256 folders of blobs/.
+  for (let step = 256; filesOf(backup)['raft/state'] === backupFiles['raft/state']; step++)
+    assert.ok((await backUp({ LD_PRELOAD: process.env.FAIL_STEP, KILLED_STEP: `${step}` })).signal);
+  assert.equal(filesOf(backup)['firn.db'], filesOf(made.backup)['firn.db']);
+  await succeed(args);
+  appendFileSync(join(backup, 'raft/member'), 'later 1\n');
+  await fails(args, code.mismatch, /damaged or missing files: raft\/member\n/);
+  assert.equal((await backUp()).code, code.ok);
+  assert.ok(!existsSync(join(backup, 'firn.db.new.hashes')));
+});
+
 test('an unfinished restore stops a backup and a new identity, is reported by doctor, and waits for a missing volume', async (t) => {
   const top = makeTemplate(t, LAYOUTS['blobs behind a link']);
   const dir = join(top, 'data');
@@ -172,7 +190,7 @@ test('a full disk changes nothing, and the data directory can be a mount point',
   const args = ['restore', backup, '--data-dir', disk.dir];
   copyDir(`${dir}/.`, disk.dir);
   const files = filesOf(disk.dir);
-  // A restore leaves hidden files in place.
+  // filesOf() ignores hidden files.
   const ballast = join(disk.dir, '.ballast');
   disk.fill();
   renameSync(join(disk.dir, 'ballast'), ballast);
