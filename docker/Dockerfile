@@ -48,5 +48,6 @@ VOLUME /var/lib/firn
 ENV FIRN_DATA_DIR=/var/lib/firn \
     FIRN_DISCOVERY_MDNS_ENABLED=false
 EXPOSE 8420/tcp 8421/udp 8421/tcp
-HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["firn", "status"]
+# A node with an invitation is ready once it has joined, so `compose up --wait` includes the join.
+HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["firn", "status", "--ready"]
 CMD ["firnd"]

@@ -14,6 +14,7 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <sys/un.h>
@@ -31,6 +32,8 @@
 #include "cli/util/table.h"
 #include "store/lock.h"
 
+#define SERVICE_DATA_DIR "/var/lib/firn"
+
 enum { CHECK_COLUMN = 6, TEXT_COLUMN = 17, STALL_S = 15 };
 
 /* DOCTOR_NOTE occurs only on a terminal. Elsewhere, and with --strict, most notices are warnings. */
@@ -45,14 +48,16 @@ enum doctor_verdict {
 struct doctor {
     struct cli *c;
     const struct opts *o;
-    bool is_here;        /* the node is, or would be, on this machine */
-    struct addr http;    /* is_here: where the URL leads */
-    json_t *node;        /* GET /api/v1/node; NULL: no node answers */
-    enum err answer;     /* why not */
-    bool is_refused;     /* a node responds, but not to this caller */
-    json_t *settings;    /* name: setting; NULL: not known */
-    json_t *findings;    /* GET /api/v1/findings; NULL: not known */
-    char data_dir[1024]; /* "" not known */
+    bool is_here;         /* the node is, or would be, on this machine */
+    struct addr http;     /* is_here: where the URL leads */
+    json_t *node;         /* GET /api/v1/node; NULL: no node answers */
+    enum err answer;      /* why not */
+    bool is_dir_closed;   /* to this user; `is_here` is then false */
+    bool is_refused;      /* a node responds, but not to this caller */
+    json_t *settings;     /* name: setting; NULL: not known */
+    json_t *findings;     /* GET /api/v1/findings; NULL: not known */
+    char data_dir[1024];  /* "" not known */
+    bool has_service_dir; /* besides this user's `data_dir` */
     bool has_broken_service;
     bool has_networks_finding;
     size_t counts[DOCTOR_VERDICTS];
@@ -133,6 +138,13 @@ doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
         d->failed = ERR_IO;
 }
 
+/* Lacking a privilege is no fault of the node, so this does not change the exit code. */
+static void say_omitted(struct doctor *d, const char *checks, const char *why)
+{
+    doctor_say(d, remark(d), "omitted", "Run `sudo firn doctor`.",
+               "not checked, because %s: %s", why, checks);
+}
+
 /* ---- questions to the node ---- */
 
 static enum err doctor_get(struct doctor *d, const char *path,
@@ -205,13 +217,15 @@ static void ask_settings(struct doctor *d)
 static void guess_data_dir(struct doctor *d)
 {
     const char *dir = opts_value(d->o, "data-dir"), *home = getenv("HOME");
+    struct stat st;
 
     if (dir == NULL)
         dir = getenv("FIRN_DATA_DIR");
     if (dir != NULL && *dir == '\0')
         dir = NULL;
     if (dir == NULL && geteuid() == 0)
-        dir = "/var/lib/firn";
+        dir = SERVICE_DATA_DIR;
+    d->has_service_dir = dir == NULL && lstat(SERVICE_DATA_DIR, &st) == 0;
     if (dir != NULL)
         snprintf(d->data_dir, sizeof d->data_dir, "%s", dir);
     else if (home != NULL)
@@ -234,8 +248,10 @@ static enum err ask_all(struct doctor *d, struct errmsg *em)
     }
     snprintf(d->data_dir, sizeof d->data_dir, "%s", api_data_dir(d->node));
     /* A forwarded port leads here and yet to another machine. */
-    if (d->is_here && access(d->data_dir, F_OK) != 0)
+    if (d->is_here && access(d->data_dir, F_OK) != 0) {
+        d->is_dir_closed = errno == EACCES;
         d->is_here = false;
+    }
     ask_settings(d);
     return ERR_OK;
 }
@@ -477,6 +493,8 @@ static void doctor_firewall(struct doctor *d)
         getifaddrs(&all) != 0)
         return;
     firewall_read(&f);
+    if (f.nft == NULL && f.ufw == NULL && geteuid() != 0)
+        say_omitted(d, "firewall", "only root can read the rules");
     check_listeners(
         d, &f, all,
         json_object_get(json_object_get(d->node, "p2p"), "listening"), false);
@@ -725,6 +743,9 @@ static void doctor_lock(struct doctor *d)
     char path[sizeof d->data_dir + 8];
     int fd;
 
+    if (d->has_service_dir)
+        say_omitted(d, "data_dir and disk of " SERVICE_DATA_DIR,
+                    "the command runs without root");
     if (*d->data_dir == '\0')
         return;
     snprintf(path, sizeof path, "%s/lock", d->data_dir);
@@ -1147,7 +1168,8 @@ static void say_refused(struct doctor *d, const struct errmsg *why)
     if (login->token[0] == '\0' || login->is_owner)
         doctor_say(
             d, DOCTOR_WARN, "login", hint,
-            "most checks were skipped, because the node requires a login");
+            "most checks were skipped, because the node requires a login: its "
+            "version and findings, and the disk, firewall, networks and clock");
     else
         doctor_say(d, DOCTOR_FAIL, "login", hint, "%.*s",
                    (int)strcspn(why->text, "\n"), why->text);
@@ -1184,6 +1206,9 @@ static enum err cmd_doctor(struct cli *c, const struct opts *o,
     }
     if (d.is_here && !d.is_refused)
         run(&d, of_machine, sizeof of_machine / sizeof *of_machine);
+    if (d.is_dir_closed)
+        say_omitted(&d, "inodes, buffers, firewall, networks, multicast, time",
+                    "this user cannot reach the data directory");
     say_summary(&d);
     e = d.failed;
     /* The problems are already printed; this sets the exit code. */
@@ -1215,6 +1240,7 @@ const struct cmd doctor_commands[] = {
          "peers, clock, disk, limits and background tasks. As root, the\n"
          "command also checks whether firewalld, ufw or nftables blocks a "
          "port.\n"
+         "Without root, it names the checks that it omits.\n"
          "\n"
          "On a terminal, the command only counts the checks that are ok;\n"
          "--verbose lists them too. The output ends with the node's verdict,\n"

@@ -765,12 +765,55 @@ static enum err print_machines(struct cli *c, struct errmsg *em)
     return e;
 }
 
+/* ---- the command ----------------------------------------------------------*/
+
+enum { READY_STALL_S = 5 }; /* the node responds within two seconds */
+
+/* The report of /readyz has a line "[-]COMPONENT failed: REASON" for each failure. */
+static void name_failures(const struct buf *report, struct errmsg *em)
+{
+    const char *at = (const char *)report->ptr, *end = at + report->len;
+
+    while ((at = memmem(at, (size_t)(end - at), "[-]", 3)) != NULL) {
+        const char *line = at + 3;
+
+        at = memchr(line, '\n', (size_t)(end - line));
+        if (at == NULL)
+            at = end;
+        err_append(em, "\n%.*s", (int)(at - line), line);
+    }
+}
+
+static enum err check_ready(struct cli *c, struct errmsg *em)
+{
+    const struct http_request rq = {.method = "GET",
+                                    .path = "/readyz",
+                                    .accept = "*/*",
+                                    .stall_s = READY_STALL_S};
+    reply_auto_t reply = {0};
+    enum err e = http_send(c->http, &rq, &reply, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (reply.status != 503 || reply.body.len == 0)
+        return api_check_reply(c, &reply, em);
+    err_set(em, "the node is not ready; `firn doctor` says what to do");
+    name_failures(&reply.body, em);
+    return ERR_REFUSED;
+}
+
 static enum err cmd_status(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     struct status s = {0};
     enum err e;
 
+    if (opts_has(o, "ready") && (opts_has(o, "all") || c->node != NULL)) {
+        err_set(em, "--ready cannot be combined with --all or --node.");
+        return ERR_INVALID;
+    }
+    if (opts_has(o, "ready"))
+        return check_ready(c, em);
     if (opts_has(o, "all"))
         return print_machines(c, em);
     e = read_status(c, &s, em);
@@ -784,6 +827,7 @@ static enum err cmd_status(struct cli *c, const struct opts *o,
 
 static const struct opt status_options[] = {
     {"all", 'a', NULL, OPT_NOTHING, "print one line for each node"},
+    {"ready", 0, NULL, OPT_NOTHING, "only check that the node is ready"},
     {0},
 };
 
@@ -799,6 +843,11 @@ const struct cmd status_commands[] = {
          "On a terminal, the first line is the node's verdict, as in the\n"
          "dashboard. In a pipe, it covers only the components of /readyz; a\n"
          "script finds the verdict in the output of --json.\n"
+         "\n"
+         "With --ready, print nothing, and exit with 1 unless /readyz "
+         "succeeds.\n"
+         "This needs no login, and is the health check of the container "
+         "image.\n"
          "\n"
          "With --all, print one line for each node that shares settings with\n"
          "this node, with its state and the figures that it last reported. In "

@@ -152,21 +152,14 @@ static enum err check_folder(struct cli *c, const char *hash,
     struct resolved resolved;
     enum err e = resolve_local(c, hash, &resolved, em);
 
-    /* The scope blobs:write suffices to verify a blob. */
-    if (e != ERR_OK && strcmp(c->problem, "scope_missing") == 0) {
-        cli_note(c, "Without the scope blobs:read, the files of a folder are "
-                    "not checked.");
-        return ERR_OK;
-    }
     if (e != ERR_OK || !resolved.is_collection)
         return e;
     e = pages_walk_collection(c, hash, file_list_add, &f.list, em);
     if (e == ERR_NOT_FOUND) {
-        cli_note(c,
-                 "%.12s has no file names on this node; only its list of "
-                 "hashes was checked.",
-                 hash);
-        e = ERR_OK;
+        err_set(em,
+                "its files cannot be checked, because the node has no list "
+                "of their names; `firn get --keep` fetches a folder's list");
+        e = ERR_UNSUPPORTED;
     } else if (e == ERR_CONFLICT) {
         err_set(em, "the list of the folder's files is damaged or incomplete");
         sum->is_ok = false;

@@ -310,6 +310,7 @@ complete -c firn -n '__firn_in schedule' -l download -x -d 'total download limit
 complete -c firn -n '__firn_in schedule' -l remove -x -d 'remove the entry with this number'
 complete -c firn -n '__firn_at ' -a status -d 'show a summary of the node'
 complete -c firn -n '__firn_in status' -l all -s a -d 'print one line for each node'
+complete -c firn -n '__firn_in status' -l ready -d 'only check that the node is ready'
 complete -c firn -n '__firn_at ' -a peers -d 'list the other nodes that are connected or known'
 complete -c firn -n '__firn_in peers' -l state -s s -x -a '(__firn_ask peer-states)' -d 'comma-separated states; "closed" = not connected'
 complete -c firn -n '__firn_in peers' -l sort -x -a '(__firn_ask peer-orders)' -d 'sort by id, name, score, rtt, goodput or since'

@@ -198,12 +198,18 @@ test('a closed socket does not count as root', { skip: noAccounts }, async (t) =
 });
 
 test('another account is told to use sudo, and works with a token', { skip: noAccounts }, async (t) => {
-  const node = await Firnd.start(t);
+  const parent = tempDir(t, '/tmp');
+  const node = await Firnd.start(t, { dir: join(parent, 'data') });
   const client = programAs(t, OTHER, program);
   const { hash } = await node.addImage('base:1');
   await node.fails(['ls'], code.failed, /^firn: Only root and the node's account.*`sudo firn dashboard`.*\n$/, { client });
   assert.match((await node.cli(['doctor'], { client })).out, /sudo firn doctor/);
   const env = { FIRN_TOKEN: await node.newToken('anna', 'viewer') };
+  const omitted = async () => (await node.cli(['doctor'], { client, env })).out.match(/^ok +omitted +.*\n +Run `sudo/m)?.[0];
+  assert.match(await omitted(), /cannot reach the data directory: inodes, buffers, firewall/);
+  chmodSync(parent, 0o711);
+  assert.match(await omitted(), /only root can read the rules: firewall/);
+  await node.succeed(['status', '--ready'], { client });
   const { out, err } = await node.succeed(['images', 'url', 'base:1'], { client, env });
   assert.doesNotMatch(err, /requires a login/);
 

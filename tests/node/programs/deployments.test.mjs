@@ -15,6 +15,7 @@ import { until } from '../lib/wait.mjs';
 
 const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 const manualQuota = /FIRN_STORE_QUOTA=(\S+) >>docker\/\.env/.exec(read('docs/containers.md'))?.[1];
+const [, ...healthCheck] = JSON.parse(/^HEALTHCHECK .* CMD (.*)/m.exec(read('docker/Dockerfile'))[1]);
 
 /** `values` is the content of docker/.env. */
 function composeNode(index, values, isFirstStart) {
@@ -62,6 +63,19 @@ describe('deployments', { concurrency: 3 }, () => {
       assert.equal((await clusterOf(one)).state, 'secret');
     });
   }
+
+  test('a container is healthy if it is alone, or once it has joined', async (t) => {
+    const alone = await startWithFlags(t);
+    await alone.succeed(healthCheck);
+    await alone.fails([...healthCheck, '--all'], 2, /cannot be combined/);
+    const values = { FIRN_INVITATION: await alone.quiet('cluster', 'new') };
+    await alone.stop();
+    const joining = await startWithFlags(t, ['--discovery.static='], composeNode(1, values));
+    await joining.fails(healthCheck, 1, /join failed/);
+    await alone.restart({ samePort: true });
+    await until('the container is healthy', async () => (await joining.cli(healthCheck)).code === 0);
+    assert.equal((await clusterOf(joining)).state, 'member');
+  });
 
   test('the pods of Kubernetes scale down and up again', async (t) => {
     const { invitation, secret } = await prepare(t);
