@@ -128,7 +128,7 @@ describe('stages', { concurrency: 3 }, () => {
     await hub.succeed(['publish', '--forget', 'app', 'h0']);
     await hub.succeed(['publish', '--resume', 'app', '--wait', '--tolerate', '1']);
     await until('the forgotten follower has reported again', async () => (await rolloutOf(hub)).counts.failed === 1);
-    assert.match((await hub.succeed(publish('three', '--wait'))).err, /h0 \(forgotten\)/);
+    assert.match((await hub.succeed(publish('three', '--wait', '--allow-offline'))).err, /h0: .*\n.*h2: it is offline/);
     assert.equal(healthy.runs().at(-1), 'three');
 
     await hub.stopAndRestart({ samePort: true });
@@ -297,9 +297,9 @@ describe('stages', { concurrency: 3 }, () => {
 test('--status --wait retries a busy node, and fails if it cannot read the rollout', async (t) => {
   const broken = problem(500, 'internal', 'it broke');
   const busy = problem(503, 'too_busy', 'This node has not read the reports of the followers yet.');
-  const unstaged = { json: { revision: 1, staged: false } };
+  const unstaged = { json: { revision: 1, staged: false, outcome: 'success' } };
   for (const [responses, expected] of [
-    [[broken], code.failed], [[busy, broken], code.failed], [[busy, unstaged], 0],
+    [[broken], code.failed], [[busy, broken], code.failed], [[busy, unstaged, unstaged], 0],
   ]) {
     const fake = await fakeNode(t, {
       'GET /api/v1/configs/app/followers': { json: { revision: 1, items: [] } },

@@ -50,6 +50,16 @@ export const CHANGES = [
     },
   },
   {
+    reason: 'A deletion must not take its configuration from a running follower by accident.',
+    upgrade: 'Stop the followers first, or add --force.',
+    steps: { 'atlas: firn publish --delete used': ['exit: 0 -> 1'] },
+  },
+  {
+    reason: 'Hosts that verify signatures would ignore an unsigned change of a signed name.',
+    upgrade: 'Give the key, or add --unsigned.',
+    steps: { 'atlas: env -u FIRN_SIGNING_KEY firn images add signed:2 used': ['exit: 0 -> 1'] },
+  },
+  {
     reason: 'Tokens and invitations end with the user who has created them.',
     upgrade: 'Replace those that jobs still use, before you remove the user.',
     steps: { 'atlas: firn user rm dora && firn token ls | grep ^nightly >&2': ['exit: 0 -> 1'] },

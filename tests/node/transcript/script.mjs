@@ -620,6 +620,14 @@ async function endedAccess({ atlas, ivy }) {
   await atlas.run('firn docs rm secrets password');
 }
 
+/** @param {Hosts} hosts */
+async function refusedReleases({ atlas }) {
+  await atlas.prepare('echo one >used; firn publish used used && firn images add signed:1 used');
+  await atlas.request('POST /configs/used/followers', { json: { path: '/etc/used', revision: 1 } });
+  await atlas.run('firn publish --delete used');
+  await atlas.run('env -u FIRN_SIGNING_KEY firn images add signed:2 used');
+}
+
 /** @param {import('./transcript.mjs').Transcript} transcript @param {object} publisher the key of both versions */
 export async function runScript(transcript, publisher) {
   const hosts = Object.fromEntries([...Object.keys(LABELS), 'laptop', 'job'].map((name) => [name, new Host(transcript, name)]));
@@ -629,6 +637,6 @@ export async function runScript(transcript, publisher) {
   await all(Object.entries(LABELS), ([name, labels]) => hosts[name].start([`--node.labels=${labels}`, trust]));
   for (const part of [cluster, peers, summaries, files, tags, names, stoppedService, folders, documents, cleanUp, authors, keys,
     images, rollouts, configurations, services, monitoring, uploads, overlays, settings, encodings, errors, departure, afterwards, tokens,
-    restart, leaving, endedAccess])
+    restart, leaving, refusedReleases, endedAccess])
     await part(hosts);
 }
