@@ -142,7 +142,7 @@ const FROM_RSYNC = [
 const REFUSALS = {
   'leading white space': ({ line }) => /^([-+] )?[ \t]/.test(line),
   'a rule of --filter, or a negation': ({ line }) => /^(!.|P |-! |-_|exclude )/.test(line),
-  'no pattern': ({ pattern }) => pattern === '/' || pattern === '',
+  'no pattern': ({ line, pattern }) => pattern === '/' || pattern === '' || /^[-+] \s*$/.test(line),
   '"./" or "//"': ({ line, pattern }) => pattern.startsWith('./') || line.includes('//'),
   'a backslash': ({ line }) => line.includes('\\'),
   'an invalid bracket expression': ({ pattern }) => /\[(!\])?[^\]]*(\/|$)|\[\[\./.test(pattern),
