@@ -109,8 +109,9 @@ test('send handles unreadable and excluded entries', async (t) => {
       const hash = await node.output(['add', '-q', '--exclude', pattern, 'p'], { cwd });
       assert.deepEqual((await pathsOf(hash)).sort(), all.filter((path) => !gone.includes(path)), pattern);
     }
-    const { err } = await node.succeed(['add', 'p', '--exclude', './p/certs/**', '--exclude', './d.key', '--exclude', '*.tmp'], { cwd });
-    assert.deepEqual(err.match(/--exclude \S+ matches nothing/g), ['--exclude ./p/certs/** matches nothing']);
+    await node.fails(['add', 'p', '--exclude', './p/certs/**'], code.usage, /does not apply to \S+\/p\/certs\//, { cwd });
+    const { err } = await node.succeed(['add', 'p', '--exclude', './p/none/**', '--exclude', './d.key', '--exclude', '*.tmp'], { cwd });
+    assert.deepEqual(err.match(/--exclude \S+ matches nothing/g), ['--exclude ./p/none/** matches nothing']);
   });
 
   await t.test('--exclude takes names, ends of paths, and paths from the top', async (tt) => {

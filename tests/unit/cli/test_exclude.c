@@ -186,10 +186,10 @@ TEST(exclude, generated_files_select_the_same_paths_as_rsync)
             write_rule(f);
         fclose(f);
     }
-    /* rsync sleeps for most of its time. */
+    /* rsync sleeps for most of its time. Unlike Firn, it needs the trailing spaces removed. */
     run_shell((char[]){
-        "ls lists | xargs -P 8 -I @ sh -c 'exec rsync -rn "
-        "--out-format=\">%n\" --exclude-from=lists/@ site/ copy >out/@'"});
+        "ls lists | xargs -P 8 -I @ sh -c 'sed \"s/ *$//\" lists/@ | rsync -rn "
+        "--out-format=\">%n\" --exclude-from=- site/ copy >out/@'"});
     for (int i = 1; i <= LISTS; i++) {
         char *rules = read_text("lists", i);
         struct exclude_list l = {0};
