@@ -64,9 +64,11 @@ struct blob {
     atomic_bool is_leaving; /* a deletion is under way */
     bool is_owned;          /* by documents: the listener does not hear of it */
     atomic_bool is_cached;  /* a by-product: its uses are noted */
-    struct job keep;        /* writes the row, flushes: blob_keep.c */
-    bool is_kept;           /* `keep` is under way; it has a reference */
-    bool is_mended; /* by mend_start(), or store_verify() will call that */
+    uint64_t
+        opened_ms; /* loop's clock: the latest use of a cached blob, until it is closed */
+    struct job keep; /* writes the row, flushes: blob_keep.c */
+    bool is_kept;    /* `keep` is under way; it has a reference */
+    bool is_mended;  /* by mend_start(), or store_verify() will call that */
     atomic_bool may_postpone; /* see blob_postpone_flush() */
     bool want_save;           /* save what is held, to be closed */
     unsigned row_saved;       /* row_version that the database has */

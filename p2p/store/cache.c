@@ -34,6 +34,7 @@
 #define USES 256         /* uses written in one step */
 #define USES_MAX 65536   /* kept in memory */
 #define USES_MS 60000    /* how often they are written */
+#define LONG_USE_MS 1000 /* the end of such a use is recorded too */
 #define HEADROOM_PART 32 /* of the quota or the disk */
 #define HEADROOM_MAX (INT64_C(64) << 20)
 #define TIME_BITS 44 /* of a wall clock in milliseconds: enough for 500 years */
@@ -191,9 +192,9 @@ void cache_check(struct store *s)
         wake(s);
 }
 
-void cache_note_closed(struct store *s)
+uint64_t cache_upper_bound(struct store *s)
 {
-    atomic_store(&s->cache->has_closed, true);
+    return measure_use(s).cached;
 }
 
 void store_set_room(struct store *s, uint64_t quota, uint64_t min_free,
@@ -337,19 +338,15 @@ void store_promise(struct store *s, int64_t bytes)
 
 /* ---- when by-products were used ---------------------------------------------*/
 
-void cache_note_use(struct store *s, const struct blob *b)
+static void record_use(struct cache *c, const struct hash *h, bool is_counted)
 {
-    struct cache *c = s->cache;
-    const struct hash *h = &b->hash;
     uintptr_t times = (uintptr_t)map_get(&c->used, h) >> TIME_BITS;
 
     /* Without uses, a row keeps the time at which it entered the cache, so the index of LRU
      * yields the order of FIFO. */
-    if (store_get_policy(s) == STORE_FIFO)
+    if (store_get_policy(c->store) == STORE_FIFO)
         return;
-    /* A partial blob is opened by its transfer and by every query of the progress. Those
-     * uses would favour slow downloads over files that are read often. */
-    if (times < TIMES_MAX && blob_is_complete(b))
+    if (times < TIMES_MAX && is_counted)
         times++;
     /* Without memory the blob goes earlier. */
     if (c->used.len < USES_MAX)
@@ -357,6 +354,33 @@ void cache_note_use(struct store *s, const struct blob *b)
                        (void *)(times << TIME_BITS | clock_wall_ms()));
     if (!timer_is_active(c->timer) && !c->is_stopped)
         timer_start(c->timer, USES_MS);
+}
+
+void cache_note_use(struct store *s, struct blob *b)
+{
+    b->opened_ms = loop_now_ms(s->loop);
+    /* A partial blob is opened by its transfer and by every query of the progress. Those
+     * uses would favour slow downloads over files that are read often. */
+    record_use(s->cache, &b->hash, blob_is_complete(b));
+}
+
+void cache_note_closed(struct store *s, struct blob *b)
+{
+    atomic_store(&s->cache->has_closed, true);
+    /* Otherwise a long download would be the oldest file as soon as it ends. */
+    if (b->opened_ms != 0 && loop_now_ms(s->loop) - b->opened_ms >= LONG_USE_MS)
+        record_use(s->cache, &b->hash, false);
+    b->opened_ms = 0;
+}
+
+bool cache_has_unsaved_use(const struct store *s, const struct hash *h)
+{
+    const struct cache *c = s->cache;
+
+    for (size_t i = 0; i < c->uses_len; i++)
+        if (hash_equal(&c->uses[i].hash, h))
+            return true;
+    return map_get(&c->used, h) != NULL;
 }
 
 struct keeping {
@@ -613,12 +637,21 @@ static void end_run(struct cache *c, bool is_empty)
     answer_waiters(c, true);
 }
 
-static void count_freed(struct store *s, uint64_t bytes)
+void cache_begin_eviction(struct store *s, uint64_t bytes)
 {
+    atomic_fetch_add(&s->cache->evicting, bytes);
+}
+
+void cache_end_eviction(struct store *s, uint64_t bytes, enum err e)
+{
+    atomic_fetch_sub(&s->cache->evicting, bytes);
+    if (e != ERR_OK)
+        return;
     pthread_mutex_lock(&s->stats_lock);
     s->freed_blobs++;
     s->freed_bytes += bytes;
     pthread_mutex_unlock(&s->stats_lock);
+    atomic_store(&s->cache->is_stuck, false);
 }
 
 static void lot_ended(struct cache *c)
@@ -637,11 +670,7 @@ static void one_removed(enum err e, void *arg)
     struct cached_row *row = arg;
     struct cache *c = row->owner;
 
-    atomic_fetch_sub(&c->evicting, row->bytes);
-    if (e == ERR_OK) {
-        count_freed(c->store, row->bytes);
-        atomic_store(&c->is_stuck, false);
-    }
+    cache_end_eviction(c->store, row->bytes, e);
     lot_ended(c);
 }
 
@@ -678,7 +707,7 @@ static void remove_lot(struct cache *c)
         }
         missing -= (int64_t)row->bytes;
         c->waiting++;
-        atomic_fetch_add(&c->evicting, row->bytes);
+        cache_begin_eviction(s, row->bytes);
         remove_unneeded(s, &row->hash,
                         c->evicts_spared ? REMOVE_ALSO_SPARED : REMOVE_CACHED,
                         one_removed, row);
@@ -779,13 +808,18 @@ void store_make_room(struct store *s, uint64_t bytes, store_done_fn *done,
 
 /* ---- life -------------------------------------------------------------------*/
 
+void cache_save_uses(struct store *s)
+{
+    s->cache->is_save_due = true;
+    start_run(s->cache);
+}
+
 static void on_timer(struct timer *t, void *arg)
 {
-    struct cache *c = arg;
+    const struct cache *c = arg;
 
     (void)t;
-    c->is_save_due = true;
-    start_run(c);
+    cache_save_uses(c->store);
 }
 
 enum err cache_new(struct store *s)

@@ -4,7 +4,7 @@
  *
  * When less than some headroom is left, cached blobs are evicted in the order of
  * store_config.policy, a few at a time, so that other requests of the store have their turn.
- * Blobs that are in use or temporarily protected stay.
+ * Blobs that are in use or temporarily protected stay. trim.h evicts earlier, and more gently.
  *
  * Thread: as each function says. */
 #pragma once
@@ -27,10 +27,22 @@ void cache_save(
 void cache_free(struct store *s); /* [loop] after its last job has ended */
 
 /* [loop] A cached blob was opened. This counts as a use once the blob is complete. */
-void cache_note_use(struct store *s, const struct blob *b);
+void cache_note_use(struct store *s, struct blob *b);
 
 /* [loop] The last reference on a cached blob was released, so the blob may be evictable now. */
-void cache_note_closed(struct store *s);
+void cache_note_closed(struct store *s, struct blob *b);
+
+/* [loop] Begin to write the uses to their rows, which otherwise happens once a minute. */
+void cache_save_uses(struct store *s);
+/* [loop] Was the blob used later than its row may say? */
+bool cache_has_unsaved_use(const struct store *s, const struct hash *h);
+
+/* [loop] Account for the removal of a cached blob of `bytes`, whose result is `e`. */
+void cache_begin_eviction(struct store *s, uint64_t bytes);
+void cache_end_eviction(struct store *s, uint64_t bytes, enum err e);
+
+/* [any] The most bytes that an eviction can free. This does not read the database. */
+uint64_t cache_upper_bound(struct store *s);
 
 /* [loop] During store_pause_eviction(), return true, and run `again` after the pause. */
 bool cache_defer_removal(struct job *j, void (*again)(struct job *j));

@@ -87,6 +87,11 @@ struct store;
                       "WHERE owner = 3 AND (uses, used_ms, hash) > "           \
                       "(?5, ?1, ?2) AND used_ms <= ?3 "                        \
                       "ORDER BY uses, used_ms, hash LIMIT ?4")                 \
+    X(ROW_LAST_USE,                                                            \
+      "SELECT used_ms FROM blobs INDEXED BY blobs_cached "                     \
+      "WHERE owner = 3 AND used_ms <= ?1 AND (ifnull(content, -1) < 0 OR "     \
+      "EXISTS (SELECT 1 FROM children WHERE parent = hash)) "                  \
+      "ORDER BY used_ms DESC LIMIT 1")                                         \
     X(CHILD_ADD, "INSERT OR IGNORE INTO children (parent, child) "             \
                  "VALUES (?1, ?2)")                                            \
     X(CHILD_LIST, "SELECT child FROM children WHERE parent = ?1 "              \

@@ -69,6 +69,7 @@ static uint64_t default_min_free(uint64_t disk)
 
 void room_set_min_free(struct room *r, uint64_t min_free)
 {
+    r->has_default_min_free = min_free == 0;
     if (min_free == 0)
         min_free = default_min_free(r->disk_bytes);
     r->min_free = min_free > r->margin ? min_free : r->margin;
@@ -98,6 +99,11 @@ void room_close(struct room *r)
         close(r->reserve);
     pthread_mutex_destroy(&r->lock);
     r->reserve_bytes = 0;
+}
+
+uint64_t room_free_bytes(const struct room *r)
+{
+    return free_bytes(r->blobs);
 }
 
 int64_t room_balance(const struct room *r)

@@ -34,8 +34,9 @@ struct room {
     uint64_t log_bytes; /* what the log may take before it is merged */
     uint64_t margin;    /* for the database */
     atomic_uint_least64_t
-        min_free;        /* at least the margin: other content leaves it free */
-    uint64_t disk_bytes; /* all, where content is */
+        min_free; /* at least the margin: other content leaves it free */
+    atomic_bool has_default_min_free;
+    uint64_t disk_bytes;   /* all, where content is */
     pthread_mutex_t lock;  /* of emptying and making the reserve */
     atomic_bool is_spent;  /* the reserve is not whole */
     atomic_llong promised; /* bytes */
@@ -48,6 +49,9 @@ void room_open(struct room *r, const struct files *f, uint64_t min_free);
 /* [any] As there, from now on. */
 void room_set_min_free(struct room *r, uint64_t min_free);
 void room_close(struct room *r); /* also when it was never opened: zeroed */
+
+/* All free bytes of the disk that has the content. */
+uint64_t room_free_bytes(const struct room *r);
 
 /* Free bytes for content, without the promised ones and the margin; less than zero when
  * more is promised than there is. */

@@ -22,6 +22,7 @@
 #include "store/sparse/zero_cache.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
+#include "store/trim.h"
 #include "store/views/views.h"
 
 /* Opening and closing a store, its table of open handles, its statistics and its
@@ -512,7 +513,7 @@ void blob_on_returned(struct letter *l)
     if (atomic_load(&s->is_closing))
         return;
     if (b->is_cached)
-        cache_note_closed(s);
+        cache_note_closed(s, b);
     blob_keep_idle(b);
     table_trim(s, s->max_idle);
 }
@@ -703,6 +704,8 @@ static enum err start_all(struct store *s, const struct store_config *cfg)
     if (e == ERR_OK)
         e = cache_new(s);
     if (e == ERR_OK)
+        e = trim_new(s);
+    if (e == ERR_OK)
         e = deleted_new(s);
     if (e == ERR_OK)
         e = reclaim_new(s);
@@ -722,6 +725,7 @@ static void free_store(struct store *s)
     timer_free(s->retry);
     timer_free(s->probe_timer);
     fade_free(s);
+    trim_free(s);
     cache_free(s);
     deleted_free(s);
     reclaim_free(s);
@@ -898,6 +902,7 @@ void store_close(struct store *s)
     timer_stop(s->retry);
     timer_stop(s->probe_timer);
     fade_stop(s);
+    trim_stop(s);
     cache_stop(s);
     scrub_stop(s);
     reclaim_stop(s);

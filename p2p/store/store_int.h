@@ -101,6 +101,7 @@ struct store {
     struct sweep *sweep;       /* checks files and rows after the start */
     struct fade *fade;         /* removes what documents no longer need */
     struct cache *cache;       /* deletes by-products when room is needed */
+    struct trim *trim;         /* does so earlier on a shared disk */
     struct deleted *deleted;   /* notes of deletions, until they are on disk */
     struct scrub *scrub;       /* hashes all complete blobs, slowly */
     struct reclaim *reclaim;   /* rewrites packs after deletions */

@@ -470,7 +470,8 @@ const struct setting config_settings[] = {
     SIZE("store.min_free", store.min_free, "0", 0, INT64_MAX,
          "disk space to leave free. If less space is free, the node evicts "
          "cached files and then rejects new blobs, as for store.quota. 0 means "
-         "5 % of the disk, but at most 1 GiB",
+         "5 % of the disk, but at most 1 GiB; unless store.quota is set, the "
+         "cache then also shrinks when less than 20 % is free",
          SHARED | LIVE),
     CHOICE("store.eviction", store.policy, "lru", "lru|lfu|fifo",
            "cached files to evict first when space is needed: the least "
