@@ -5958,7 +5958,8 @@ paths:
       tags: [cluster]
       summary: Leave the cluster
       description: |
-        The node keeps its files, documents, shares and access rule.
+        The node keeps its files, documents, shares and access rule. If the other members would lose
+        content, the response is `409` with `cluster_not_drained`, as for the removal of a member.
 
         If `join` of `GET /api/v1/cluster` is not null, the node tries to join again at its next start.
       parameters:
@@ -5974,6 +5975,7 @@ paths:
             node key. The node keeps its data and its access rule, and can then join. The other
             parameters are ignored. A full member refuses with `403` unless it knows of a clone.
           schema: {type: boolean, default: false}
+        - {name: force, in: query, description: "Leave even if the cluster loses content.", schema: {type: boolean, default: false}}
         - {name: report, in: query, description: "Respond with `200` and the loss report.", schema: {type: boolean, default: false}}
       responses:
         "200":
@@ -6037,7 +6039,12 @@ paths:
         All members reject the node immediately. It can rejoin only with an invitation created
         later. Reusable invitations are revoked, because the removed node may know them.
         The invitations that the node created always end with its membership.
+
+        If the member's loss report has `losses`, or the member is still listing its files, the response
+        is `409` with `cluster_not_drained`, and nothing changes. An unconfirmed report, such as that of
+        an offline member, does not prevent the removal.
       parameters:
+        - {name: force, in: query, description: "Remove the member even if the cluster loses content. With `drained`, this parameter is ignored.", schema: {type: boolean, default: false}}
         - {name: drained, in: query, description: "Remove the member only if its drain is `done` and its loss report is `safe`. Otherwise the response is `409` with `cluster_not_drained`.", schema: {type: boolean, default: false}}
         - {name: keep_invitations, in: query, description: Do not revoke the reusable invitations. Anyone who knows one can still join with a new key., schema: {type: boolean, default: false}}
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
@@ -6109,7 +6116,11 @@ paths:
         The member stays a consumer until its membership ends. The reusable invitations that admit
         more than consumers are revoked, as are those that the member created or used. Demoting a
         consumer changes nothing. A node cannot demote itself.
+
+        The members copy only replicas from a consumer. If the member has the last copy of other content,
+        the response is `409` with `cluster_not_drained`.
       parameters:
+        - {name: force, in: query, description: "Demote the member even if the cluster loses content.", schema: {type: boolean, default: false}}
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
@@ -11263,6 +11274,7 @@ components:
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
         refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer, format: int64}, reason: {type: string}, attempt: {type: integer, format: int64}, counter: {type: integer, format: int64}}}
         delivery: {type: object, description: "With `refused`, from `getConfiguration`: the members `staged`, `release`, `refused`, `attempt`, `confirmed`, `instance`, `fallbacks`, `epoch` and `sequence` of `Configuration`."}
+        loss: {$ref: "#/components/schemas/Drain", description: "The loss report, for `cluster_not_drained`."}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}

@@ -158,8 +158,7 @@ static const struct advice {
     {"cluster_access", SHOW,
      "`firn remote status --cluster` shows the state of each node."},
     {"cluster_not_drained", SHOW,
-     "`firn cluster drain NAME --status` shows what depends on the node. "
-     "Without --drain, the node is removed in any case."},
+     "`firn cluster drain NAME --status` shows what depends on the node."},
     {"ticket_not_found", SHOW, "`firn shares` lists the shares."},
     {"login_ends_here", HIDE,
      "As root or the node's account, set FIRN_DATA_DIR to the node's data "

@@ -595,19 +595,18 @@ static void warn_about_rejoin(const json_t *join)
 static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
-    bool stays_closed = opts_has(o, "stay-closed");
-    json_auto_t *cluster = NULL, *images = NULL;
-    /* A login of the cluster ends with the membership, so this request comes first. */
+    json_auto_t *cluster = NULL, *images = NULL, *response = NULL;
+    /* A login of the cluster ends with the membership, so these requests come first. */
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+    path_auto_t p = {0};
 
-    if (e == ERR_OK)
-        e = drain_confirm_loss(c, o, NULL, &(uint64_t){0}, em);
     if (e != ERR_OK)
         return e;
     images = api_hint(c, "/api/v1/images?limit=1");
-    e = api_call(c, "DELETE",
-                 stays_closed ? CLUSTER_PATH "?stay_closed=true" : CLUSTER_PATH,
-                 NULL, NULL, em);
+    path_start(&p, CLUSTER_PATH);
+    path_query(&p, "report", "true");
+    path_query(&p, "stay_closed", opts_has(o, "stay-closed") ? "true" : NULL);
+    e = drain_depart(c, o, cluster, NULL, &p, &response, em);
     if (e != ERR_OK)
         return explain_no_cluster(c, e, em);
     cli_note(c, "Left the cluster.");
@@ -792,30 +791,23 @@ static void report_revoked(const struct cli *c, const char *name,
 static enum err remove_one(struct cli *c, const struct opts *o,
                            const char *name, struct errmsg *em)
 {
-    struct thing t = {.method = "DELETE", .prefix = CLUSTER_PATH "/members/"};
     json_auto_t *cluster = NULL, *response = NULL;
-    bool drains = opts_has(o, "drain");
-    uint64_t announced = 0;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+    path_auto_t p = {0};
+    const char *id = NULL;
 
-    if (opts_has(o, "keep-invitations"))
-        t.query = drains ? "?keep_invitations=true&drained=true"
-                         : "?keep_invitations=true";
-    else if (drains)
-        t.query = "?drained=true";
     if (e == ERR_OK)
-        e = cluster_find_member(json_object_get(cluster, "members"), name,
-                                &t.name, em);
-    if (e == ERR_OK)
-        e = drains ? drain_before_removal(c, name, t.name, em)
-                   : drain_confirm_loss(c, o, t.name, &announced, em);
-    if (e == ERR_OK)
-        e = thing_call(c, &t, NULL, &response, em);
-    if (e == ERR_OK)
-        drain_report_removal(json_object_get(response, "loss"), name,
-                             announced);
-    if (e == ERR_OK && drains)
-        drain_warn_about_overlays(json_object_get(response, "loss"), name);
+        e = cluster_find_member(json_object_get(cluster, "members"), name, &id,
+                                em);
+    if (e != ERR_OK)
+        return e;
+    path_start(&p, CLUSTER_PATH "/members/");
+    path_segment(&p, id);
+    path_query(&p, "keep_invitations",
+               opts_has(o, "keep-invitations") ? "true" : NULL);
+    e = opts_has(o, "drain")
+            ? drain_and_remove(c, name, id, &p, &response, em)
+            : drain_depart(c, o, cluster, id, &p, &response, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(response);
     else if (e == ERR_OK)
@@ -848,19 +840,15 @@ static void report_demotion(const struct cli *c, const char *name,
 static enum err demote_one(struct cli *c, const struct opts *o,
                            const char *name, struct errmsg *em)
 {
-    struct thing t = {.method = "POST",
-                      .prefix = CLUSTER_PATH "/members/",
-                      .suffix = "/demote"};
     json_auto_t *cluster = NULL, *response = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+    const char *id = NULL;
 
     if (e == ERR_OK)
-        e = cluster_find_member(json_object_get(cluster, "members"), name,
-                                &t.name, em);
+        e = cluster_find_member(json_object_get(cluster, "members"), name, &id,
+                                em);
     if (e == ERR_OK)
-        e = drain_confirm_demotion(c, o, cluster, t.name, em);
-    if (e == ERR_OK)
-        e = thing_call(c, &t, NULL, &response, em);
+        e = drain_demote(c, o, cluster, id, &response, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(response);
     else if (e == ERR_OK)
@@ -1157,7 +1145,7 @@ static const struct opt remove_options[] = {
      "drain first, and fail rather than lose content"},
     {"keep-invitations", 0, NULL, OPT_NOTHING,
      "do not revoke the reusable invitations"},
-    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
+    {"yes", 'y', NULL, OPT_NOTHING, "accept a loss of content, and do not ask"},
     {0},
 };
 
@@ -1167,7 +1155,7 @@ static const struct opt label_options[] = {
 };
 
 static const struct opt confirm_options[] = {
-    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
+    {"yes", 'y', NULL, OPT_NOTHING, "accept a loss of content, and do not ask"},
     {0},
 };
 
@@ -1180,7 +1168,7 @@ static const struct opt recover_options[] = {
 static const struct opt leave_options[] = {
     {"stay-closed", 0, NULL, OPT_NOTHING,
      "replace the access rule \"anyone\" with \"members\""},
-    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
+    {"yes", 'y', NULL, OPT_NOTHING, "accept a loss of content, and do not ask"},
     {0},
 };
 
@@ -1284,7 +1272,9 @@ static const struct cmd cluster_subcommands[] = {
          "documents. They also copy the images that would have too few\n"
          "replicas. The command waits until that is done. It fails and names\n"
          "the items if they cannot be copied, or after two minutes without\n"
-         "progress.\n"
+         "progress. It also fails if the result cannot be confirmed, as for "
+         "an\n"
+         "offline node.\n"
          "\n"
          "Run the command on any member. The drain continues without it, also\n"
          "across restarts, until the node is removed or --undo is given.",
@@ -1303,10 +1293,11 @@ static const struct cmd cluster_subcommands[] = {
          "with --keep-invitations. The invitations that the removed node\n"
          "created end in either case.\n"
          "\n"
-         "With --drain, the command drains each node, and removes it only if\n"
-         "the cluster confirms that nothing is lost. Without --drain, it "
-         "names\n"
-         "what is lost and, on a terminal, asks for confirmation.",
+         "If the cluster would lose content, the command names it and fails;\n"
+         "a terminal asks instead. With --drain, the command first copies "
+         "that\n"
+         "content, and removes the node only if the cluster confirms that\n"
+         "nothing is lost. For a lost or stolen node, give --yes.",
      .options = remove_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -1340,8 +1331,8 @@ static const struct cmd cluster_subcommands[] = {
          "\n"
          "A consumer holds no replicas. The other members copy the images "
          "that\n"
-         "only the node has, so keep it running, or run `firn cluster drain`\n"
-         "first.",
+         "only the node has, so keep it running. If it has the last copy of a\n"
+         "file, run `firn cluster drain` first, or give --yes.",
      .options = confirm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -1384,8 +1375,8 @@ static const struct cmd cluster_subcommands[] = {
      .help =
          "Leave the cluster. This node keeps its files, documents, shares and\n"
          "access rule; see `firn help access`. If the remaining members would\n"
-         "have no replica of an image, the command prints a warning and, on a\n"
-         "terminal, asks for confirmation; see `firn cluster drain`.\n"
+         "lose content, the command names it and fails; a terminal asks\n"
+         "instead. Copy the content with `firn cluster drain`, or give --yes.\n"
          "\n"
          "A node with an invitation in /etc/firn/join or in its settings "
          "tries\n"

@@ -188,13 +188,18 @@ static enum err fail_for_configs(const char *name, struct errmsg *em)
 
 /* ---- before a removal ---------------------------------------------------*/
 
+static bool was_refused(const struct cli *c)
+{
+    return strcmp(c->problem, "cluster_not_drained") == 0;
+}
+
 /* Returns NULL for the only member, because no cluster remains that could lose an image. */
 static const json_t *find_leaver(const json_t *cluster, const char *id)
 {
     const json_t *members = json_object_get(cluster, "members"), *m;
     size_t i;
 
-    if (json_array_size(members) < 2)
+    if (!has_state(cluster, "member") || json_array_size(members) < 2)
         return NULL;
     json_array_foreach(members, i, m)
     {
@@ -228,7 +233,7 @@ static void print_lost_images(const json_t *drain, const char *name)
     print_omitted(stderr, api_u64(drain, "at_risk", 0), listed);
 }
 
-void drain_warn_about_overlays(const json_t *loss, const char *name)
+static void warn_about_overlays(const json_t *loss, const char *name)
 {
     const json_t *overlays = json_object_get(loss, "overlays"), *v;
     char line[1400];
@@ -308,53 +313,105 @@ static const char *print_loss(const json_t *drain, const char *name)
     return loses_images ? "Continue without these images?" : question;
 }
 
-static const char *warn_about_loss(const json_t *drain, const char *name,
-                                   uint64_t *announced)
+/* Returns the question of print_loss(). */
+static const char *warn_about_loss(const json_t *drain, const char *name)
 {
     const char *question = print_loss(drain, name);
 
-    *announced = api_u64(drain, "loss_count", 0);
-    if (*announced > 0)
-        fprintf(stderr,
-                "While %s is an online member, `firn cluster drain %s` copies "
-                "them to other nodes.\n",
-                name, shell_word(name).text);
-    drain_warn_about_overlays(drain, name);
+    warn_about_overlays(drain, name);
     warn_if_stale(drain);
     warn_if_uninspected(drain, name);
     return question;
 }
 
-void drain_report_removal(const json_t *loss, const char *name,
-                          uint64_t announced)
+/* Show the report at the terminal. `*accepted` is the number of losses that the user has accepted.
+ * ERR_CANCELLED: the user has declined. */
+static enum err ask_about_loss(struct cli *c, const char *id, const char *name,
+                               uint64_t *accepted, struct errmsg *em)
 {
-    char clean[80];
+    json_auto_t *drain = NULL;
+    enum err e = read_loss(c, id, &drain, em);
+    const char *question = warn_about_loss(drain, name);
 
-    term_clean(name, clean, sizeof clean);
-    if (api_u64(loss, "loss_count", 0) > announced)
-        (void)print_loss(loss, clean);
-}
-
-enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
-                            uint64_t *announced, struct errmsg *em)
-{
-    json_auto_t *cluster = NULL, *drain = NULL;
-    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
-    const json_t *member =
-        has_state(cluster, "member") ? find_leaver(cluster, id) : NULL;
-    const char *question;
-    char name[80];
-
-    if (member != NULL)
-        e = read_loss(c, api_str(member, "id"), &drain, em);
-    if (e != ERR_OK || member == NULL)
+    if (e != ERR_OK || question == NULL)
         return e;
-    name_member(member, name, sizeof name);
-    question = warn_about_loss(drain, name, announced);
-    if (question == NULL || !confirm_is_needed(o) || confirm_ask(question))
+    *accepted = api_u64(drain, "loss_count", 0);
+    if (*accepted > 0)
+        fprintf(stderr,
+                "While %s is an online member, `firn cluster drain %s` copies "
+                "them to other nodes.\n",
+                name, shell_word(name).text);
+    if (confirm_ask(question))
         return ERR_OK;
     err_set(em, "%s is still a member of the cluster.", name);
     return ERR_CANCELLED;
+}
+
+/* As api_call(), but `*out` is also set after the problem cluster_not_drained, which has `loss` too. */
+static enum err send_departure(struct cli *c, struct path *p, json_t **out,
+                               struct errmsg *em)
+{
+    struct http_request rq = {
+        .method = "DELETE", .path = path_text(p), .stall_s = API_STALL_S};
+    struct http_reply reply = {0};
+    enum err e = http_send(c->http, &rq, &reply, em);
+
+    *c->problem = '\0';
+    if (e == ERR_OK)
+        e = api_check_reply(c, &reply, em);
+    if (e == ERR_OK || was_refused(c)) {
+        enum err parsed = api_parse(&reply, out, em);
+
+        e = parsed != ERR_OK ? parsed : e;
+    }
+    http_reply_clear(&reply);
+    return e;
+}
+
+/* Keep the statement of the node's refusal, and replace its general advice. */
+static void advise_drain(const json_t *loss, const char *name,
+                         struct errmsg *em)
+{
+    struct errmsg text;
+
+    err_set(
+        &text,
+        "%.*s\n%s`firn cluster drain %s` copies its content to other members. "
+        "To accept the loss, add --yes.",
+        (int)strcspn(em->text, "\n"), em->text,
+        has_field(loss, "inventory", "offline") ? "When the node is online, "
+                                                : "",
+        shell_word(name).text);
+    problem_reword(em, text.text);
+}
+
+enum err drain_depart(struct cli *c, const struct opts *o,
+                      const json_t *cluster, const char *id, struct path *p,
+                      json_t **out, struct errmsg *em)
+{
+    const json_t *member = find_leaver(cluster, id), *loss;
+    bool asks = member != NULL && confirm_is_needed(o);
+    uint64_t accepted = 0;
+    char name[80];
+    enum err e = ERR_OK;
+
+    name_member(member, name, sizeof name);
+    if (asks)
+        e = ask_about_loss(c, api_str(member, "id"), name, &accepted, em);
+    if (e != ERR_OK)
+        return e;
+    path_query(p, "force", opts_has(o, "yes") || accepted > 0 ? "true" : NULL);
+    e = send_departure(c, p, out, em);
+    loss = json_object_get(*out, "loss");
+    if (was_refused(c)) {
+        (void)print_loss(loss, name);
+        advise_drain(loss, name, em);
+    } else if (member != NULL && !asks) {
+        (void)warn_about_loss(loss, name);
+    } else if (member != NULL && api_u64(loss, "loss_count", 0) > accepted) {
+        (void)print_loss(loss, name);
+    }
+    return e;
 }
 
 /* ---- before a demotion --------------------------------------------------*/
@@ -407,39 +464,58 @@ static bool note_copying(struct cli *c, const json_t *drain, const char *name)
     return print_other_losses(stderr, drain, heading, false) > 0;
 }
 
-enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
-                                const json_t *cluster, const char *id,
-                                struct errmsg *em)
+/* Returns true after a warning. */
+static bool warn_about_demotion(struct cli *c, const json_t *cluster,
+                                const json_t *member, const json_t *drain,
+                                const char *name)
+{
+    bool has_warned = warn_about_voters(cluster, member, name);
+
+    if (!has_state(member, "offline"))
+        return note_copying(c, drain, name) || has_warned;
+    fprintf(stderr,
+            "Warning: %s is offline. Its changes that have not reached "
+            "another member will stay on that node.\n",
+            name);
+    (void)warn_about_loss(drain, name);
+    return true;
+}
+
+enum err drain_demote(struct cli *c, const struct opts *o,
+                      const json_t *cluster, const char *id, json_t **out,
+                      struct errmsg *em)
 {
     const json_t *member = find_leaver(cluster, id);
+    bool is_forced = opts_has(o, "yes");
     json_auto_t *drain = NULL;
-    bool has_warned;
+    path_auto_t p = {0};
+    enum err e = ERR_OK;
     char name[80];
-    enum err e;
 
+    name_member(member, name, sizeof name);
     /* The node refuses to demote itself, and a consumer stays as it is. */
-    if (member == NULL || api_flag(member, "self") ||
-        api_flag(member, "consumer"))
-        return ERR_OK;
-    e = read_loss(c, id, &drain, em);
+    if (member != NULL && !api_flag(member, "self") &&
+        !api_flag(member, "consumer")) {
+        e = read_loss(c, id, &drain, em);
+        if (e == ERR_OK &&
+            warn_about_demotion(c, cluster, member, drain, name) &&
+            confirm_is_needed(o)) {
+            is_forced = confirm_ask("Continue?");
+            e = is_forced ? ERR_OK : ERR_CANCELLED;
+            if (!is_forced)
+                err_set(em, "%s was not demoted.", name);
+        }
+    }
     if (e != ERR_OK)
         return e;
-    name_member(member, name, sizeof name);
-    has_warned = warn_about_voters(cluster, member, name);
-    if (!has_state(member, "offline")) {
-        has_warned |= note_copying(c, drain, name);
-    } else {
-        fprintf(stderr,
-                "Warning: %s is offline. Its changes that have not reached "
-                "another member will stay on that node.\n",
-                name);
-        (void)warn_about_loss(drain, name, &(uint64_t){0});
-        has_warned = true;
-    }
-    if (!has_warned || !confirm_is_needed(o) || confirm_ask("Continue?"))
-        return ERR_OK;
-    err_set(em, "%s was not demoted.", name);
-    return ERR_CANCELLED;
+    path_start(&p, CLUSTER_PATH "/members/");
+    path_segment(&p, id);
+    path_fixed(&p, "/demote");
+    path_query(&p, "force", is_forced ? "true" : NULL);
+    e = api_call(c, "POST", path_text(&p), NULL, out, em);
+    if (was_refused(c))
+        advise_drain(drain, name, em);
+    return e;
 }
 
 /* ---- the command --------------------------------------------------------*/
@@ -498,7 +574,9 @@ static enum err show_status(struct cli *c, const char *name,
     describe_remaining(drain, remaining, sizeof remaining);
     term_put(stdout, name);
     if (has_state(drain, "done"))
-        puts(" is drained.");
+        puts(api_flag(drain, "safe") ? " is drained."
+                                     : " has nothing known left to copy, but "
+                                       "its drain is unconfirmed.");
     else if (has_state(drain, "none"))
         printf(" is not draining. A drain would copy %s.\n", remaining);
     else
@@ -599,15 +677,39 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
     return ERR_CONFLICT;
 }
 
+static enum err explain_unconfirmed(const char *name, const json_t *drain,
+                                    struct errmsg *em)
+{
+    const char *remedy =
+        has_field(drain, "inventory", "offline")
+            ? "Start it, and repeat the command"
+        : has_field(drain, "inventory", "unsupported")
+            ? "Copy its files yourself"
+            : "Repeat the command when a majority of the voters is online";
+
+    warn_if_stale(drain);
+    warn_if_uninspected(drain, name);
+    err_set(em,
+            "The drain of %.64s is unconfirmed, so content may remain on that "
+            "node.\n"
+            "%s. `firn cluster remove %s` removes the node without that "
+            "confirmation.",
+            name, remedy, shell_word(name).text);
+    return ERR_CONFLICT;
+}
+
 /* `*drain` is the response that has started the drain, and afterwards the latest one. */
 static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
                                json_t **drain, struct errmsg *em)
 {
     enum err e = poll_drain(c, name, id, drain, em);
 
-    return e != ERR_OK || has_state(*drain, "done")
-               ? e
-               : explain_unfinished(name, *drain, em);
+    if (e != ERR_OK)
+        return e;
+    if (!has_state(*drain, "done"))
+        return explain_unfinished(name, *drain, em);
+    return api_flag(*drain, "safe") ? ERR_OK
+                                    : explain_unconfirmed(name, *drain, em);
 }
 
 static enum err finish_drain(struct cli *c, const char *name, const char *id,
@@ -619,23 +721,28 @@ static enum err finish_drain(struct cli *c, const char *name, const char *id,
 
     if (e != ERR_OK)
         return e;
-    warn_if_stale(*drain);
     warn_if_uninspected(*drain, name);
-    cli_note(
-        c, "%s is drained, and can be removed without losing an image%s.", name,
-        has_field(*drain, "inventory", "complete") && !api_flag(*drain, "stale")
-            ? " or a file"
-            : "");
+    cli_note(c, "%s is drained, and can be removed without losing an image%s.",
+             name,
+             has_field(*drain, "inventory", "complete") ? " or a file" : "");
     return printed;
 }
 
-enum err drain_before_removal(struct cli *c, const char *name, const char *id,
-                              struct errmsg *em)
+enum err drain_and_remove(struct cli *c, const char *name, const char *id,
+                          struct path *p, json_t **out, struct errmsg *em)
 {
     json_auto_t *drain = NULL;
     enum err e = call_drain(c, "PUT", id, &drain, em);
 
-    return e == ERR_OK ? wait_for_drain(c, name, id, &drain, em) : e;
+    if (e == ERR_OK)
+        e = wait_for_drain(c, name, id, &drain, em);
+    if (e != ERR_OK)
+        return e;
+    path_query(p, "drained", "true");
+    e = api_call(c, "DELETE", path_text(p), NULL, out, em);
+    if (e == ERR_OK)
+        warn_about_overlays(json_object_get(*out, "loss"), name);
+    return e;
 }
 
 static bool is_consumer(const json_t *members, const char *id)

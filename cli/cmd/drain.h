@@ -21,27 +21,23 @@ ERR_RESULT enum err cluster_find_member(const json_t *members, const char *text,
 cmd_fn cmd_cluster_drain;
 extern const struct opt drain_options[];
 
-/* Name, on standard error, what the cluster would lose with the member `id`, or with the node
- * itself if `id` is NULL, and set `*announced` to the number of those items. On a terminal without
- * --yes, ask for confirmation, and return ERR_CANCELLED if it is refused. If the node cannot
- * assess the loss, only a warning is printed. */
-ERR_RESULT enum err drain_confirm_loss(struct cli *c, const struct opts *o,
-                                       const char *id, uint64_t *announced,
-                                       struct errmsg *em);
+/* In these functions, `cluster` is the response of GET /cluster, and `p` is the path of the DELETE,
+ * to which they add a parameter. The caller releases the response in `*out`, also after an error.
+ * ERR_CONFLICT: the cluster would lose content. */
 
-/* Print the loss report of a removal, which may be NULL, if it has more items than were announced. */
-void drain_report_removal(const json_t *loss, const char *name,
-                          uint64_t announced);
+/* Remove the member `id`, or let the node leave if `id` is NULL, and print the loss report on
+ * standard error. --yes accepts a loss. A terminal asks; ERR_CANCELLED if the user declines. */
+ERR_RESULT enum err drain_depart(struct cli *c, const struct opts *o,
+                                 const json_t *cluster, const char *id,
+                                 struct path *p, json_t **out,
+                                 struct errmsg *em);
 
-/* Name the overlays in a loss report, which may be NULL, as drain_confirm_loss() does. */
-void drain_warn_about_overlays(const json_t *loss, const char *name);
+/* The same for the demotion of the member `id`, which also warns about a loss of voters. */
+ERR_RESULT enum err drain_demote(struct cli *c, const struct opts *o,
+                                 const json_t *cluster, const char *id,
+                                 json_t **out, struct errmsg *em);
 
-/* Drain the member `id`, and wait until that is done. */
-ERR_RESULT enum err drain_before_removal(struct cli *c, const char *name,
-                                         const char *id, struct errmsg *em);
-
-/* The same before the demotion of the member `id`, which also warns about a loss of voters.
- * `cluster` is the response of GET /cluster. */
-ERR_RESULT enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
-                                           const json_t *cluster,
-                                           const char *id, struct errmsg *em);
+/* Drain the member `id`, and remove it if the cluster confirms that nothing is lost. */
+ERR_RESULT enum err drain_and_remove(struct cli *c, const char *name,
+                                     const char *id, struct path *p,
+                                     json_t **out, struct errmsg *em);

@@ -1,5 +1,6 @@
 /* The cluster: its members, its invitations, and the rules for which nodes may read
  * from this node. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +34,8 @@
 
 /* ---- on the loop: changes -----------------------------------------------*/
 
+typedef bool loss_check_fn(const struct loss_report *r);
+
 struct cluster_job {
     struct http_job job;
     char name[CLUSTER_NAME_MAX + 1];
@@ -42,6 +45,7 @@ struct cluster_job {
     struct addr listen;      /* input of invite */
     bool keeps_invitations;  /* input of remove */
     bool needs_drain;        /* input of remove */
+    bool is_forced;          /* input of remove, leave and demote */
     bool returns_report;     /* input of join and leave */
     bool stays_closed;       /* input of leave */
     bool renews_identity;    /* input of leave */
@@ -49,10 +53,10 @@ struct cluster_job {
     struct node_id id;       /* of a member or an invitation */
     /* ---- */
     struct loss_report *loss; /* from just before the member left */
-    job_fn *depart;           /* runs when `loss` is known */
-    bool
-        is_undrained; /* refused, because `loss` is not empty or not confirmed */
-    bool needs_permanent; /* refused, because this node is ephemeral */
+    loss_check_fn *forbids;   /* decides whether `loss` forbids the change */
+    job_fn *depart;           /* runs unless it does */
+    bool is_undrained;        /* refused because of `loss` */
+    bool needs_permanent;     /* refused, because this node is ephemeral */
     bool
         needs_this_node; /* the long-lived invitation leads to no other member */
     char member_name[NODE_NAME_MAX + 1];
@@ -161,25 +165,46 @@ static void on_loss_report(enum err e, struct loss_report *report, void *arg)
     }
     job->loss = report;
     job->is_undrained =
-        e == ERR_OK && job->needs_drain && !loss_is_drained(report);
+        e == ERR_OK && job->forbids != NULL && job->forbids(report);
     if (e != ERR_OK || job->is_undrained)
         job_finish(&job->job, e != ERR_OK ? e : ERR_REFUSED);
     else
         job->depart(job);
 }
 
-/* Make the loss report of the member job->id, and then call `depart`. */
-static void report_loss(struct cluster_job *job, job_fn *depart)
+static bool is_not_drained(const struct loss_report *r)
+{
+    return !loss_is_drained(r);
+}
+
+/* No cluster remains after its only member, so none loses anything. */
+static bool has_one_member(const struct node *n)
+{
+    size_t it = 0;
+
+    (void)members_next(n->cluster.now->members, &it);
+    return members_next(n->cluster.now->members, &it) == NULL;
+}
+
+/* Make the loss report of the member job->id, and then call `depart`, unless `forbids` objects to
+ * that report. A forced change does not wait for the leader, because the member may have been stolen. */
+static void check_loss(struct cluster_job *job, loss_check_fn *forbids,
+                       job_fn *depart)
 {
     struct node *n = job->job.node;
 
-    job->depart = depart;
-    if (n->cluster.now == NULL || !node_is_member(n, &job->id))
+    if (n->cluster.now == NULL || !node_is_member(n, &job->id)) {
         depart(job); /* it finds the error */
-    else
-        loss_report(job->job.daemon->fleet->holds, &job->id,
-                    job->needs_drain ? LOSS_CONFIRM : LOSS_AS_KNOWN,
-                    on_loss_report, job);
+        return;
+    }
+    job->depart = depart;
+    if (job->needs_drain)
+        job->forbids = is_not_drained;
+    else if (!job->is_forced && !has_one_member(n))
+        job->forbids = forbids;
+    loss_report(job->job.daemon->fleet->holds, &job->id,
+                job->forbids != NULL ? LOSS_CONFIRM : LOSS_AS_KNOWN,
+                on_loss_report, job);
 }
 
 /* Would every peer be admitted if this node had no cluster? */
@@ -189,7 +214,7 @@ static bool opens_without_cluster(const struct node *n)
 }
 
 /* The node has tried to transfer its vote to another member. It leaves even if that
- * failed, because leaving must always be possible. */
+ * failed, because a node must be able to leave a broken cluster. */
 static void leave_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
@@ -239,8 +264,8 @@ static void leave_run(void *arg)
     job->id = job->job.node->key.id;
     if (job->renews_identity)
         job_finish(&job->job, renew_identity(job->job.daemon, &job->job.em));
-    else if (job->returns_report)
-        report_loss(job, begin_leaving);
+    else if (job->returns_report || !job->is_forced)
+        check_loss(job, loss_is_known, begin_leaving);
     else
         begin_leaving(job);
 }
@@ -349,7 +374,7 @@ static void remove_run(void *arg)
              hosts_name(job->job.daemon->hosts, &job->id));
     if (node_id_equal(&job->id, &job->job.node->key.id) ||
         require_permanent(job, "remove other members"))
-        report_loss(job, begin_removal);
+        check_loss(job, loss_is_known, begin_removal);
 }
 
 static void demote_now(enum err e, void *arg)
@@ -387,7 +412,7 @@ static void demote_run(void *arg)
     if (e != ERR_OK || node_is_consumer(n, &job->id))
         job_finish(&job->job, e);
     else
-        report_loss(job, begin_demotion);
+        check_loss(job, loss_is_known_after_demotion, begin_demotion);
 }
 
 static void cluster_release(void *arg)
@@ -811,14 +836,55 @@ static json_t *json_loss(const struct call *c)
     return job->loss != NULL ? json_loss_report(c, job->loss) : json_null();
 }
 
+static const char *explain_undrained(const struct loss_report *r)
+{
+    if (!r->is_draining)
+        return "it is not draining";
+    if (r->losses.total > 0 || r->remaining > 0)
+        return "its drain has not finished";
+    if (r->is_stale)
+        return "this node has no leader or has not caught up, so it cannot "
+               "confirm that nothing is lost";
+    if (r->inventory == INVENTORY_UNSUPPORTED)
+        return "it does not list its files";
+    return r->inventory == INVENTORY_OFFLINE
+               ? "it is offline, so its files cannot be checked"
+               : "it has not listed its files yet";
+}
+
+/* Respond to a failed departure. `outcome` is a phrase such as "was not removed". */
+static void refuse_departure(struct call *c, const char *name,
+                             const char *outcome)
+{
+    const struct cluster_job *job = c->job;
+    char reason[80];
+
+    if (job->job.err != ERR_REFUSED || !job->is_undrained) {
+        reply_cluster_err(c);
+        return;
+    }
+    if (job->loss->losses.total > 0)
+        snprintf(
+            reason, sizeof reason, "the cluster would lose %" PRIu64 " item%s",
+            job->loss->losses.total, job->loss->losses.total == 1 ? "" : "s");
+    else
+        snprintf(reason, sizeof reason, "it is still listing its files");
+    reply_problem_with(
+        c, PROBLEM_CLUSTER_NOT_DRAINED,
+        json_pack("{s:o}", "loss", json_loss(c)), "%s %s: %s.", name, outcome,
+        job->needs_drain ? explain_undrained(job->loss) : reason);
+}
+
 static void reply_left(struct call *c)
 {
     const struct cluster_job *job = c->job;
 
-    if (job->job.err == ERR_OK && job->returns_report && !job->renews_identity)
+    if (job->job.err != ERR_OK)
+        refuse_departure(c, "This node", "has not left");
+    else if (job->returns_report && !job->renews_identity)
         reply_json(c, 200, json_pack("{s:o}", "loss", json_loss(c)));
     else
-        changed_answered(c);
+        reply_no_content(c);
 }
 
 void handle_cluster_leave(struct call *c)
@@ -827,7 +893,8 @@ void handle_cluster_leave(struct call *c)
 
     if (job != NULL && read_flag(c, "stay_closed", &job->stays_closed) &&
         read_flag(c, "new_identity", &job->renews_identity) &&
-        read_flag(c, "report", &job->returns_report))
+        read_flag(c, "report", &job->returns_report) &&
+        read_flag(c, "force", &job->is_forced))
         call_run_any(c, reply_left);
 }
 
@@ -931,22 +998,6 @@ void handle_invitation_delete(struct call *c)
         call_run_any(c, changed_answered);
 }
 
-static const char *explain_undrained(const struct loss_report *r)
-{
-    if (!r->is_draining)
-        return "it is not draining";
-    if (r->losses.total > 0 || r->remaining > 0)
-        return "its drain has not finished";
-    if (r->is_stale)
-        return "this node has no leader or has not caught up, so it cannot "
-               "confirm that nothing is lost";
-    if (r->inventory == INVENTORY_UNSUPPORTED)
-        return "it does not list its files";
-    return r->inventory == INVENTORY_OFFLINE
-               ? "it is offline, so its files cannot be checked"
-               : "it has not listed its files yet";
-}
-
 static void remove_answered(struct call *c)
 {
     const struct cluster_job *job = c->job;
@@ -959,11 +1010,8 @@ static void remove_answered(struct call *c)
                              json_list(job->ended, job->ended_len, json_code),
                              "documents", job->documents, "loss",
                              json_loss(c)));
-    else if (job->job.err == ERR_REFUSED && job->is_undrained)
-        reply_problem(c, PROBLEM_CLUSTER_NOT_DRAINED, "%s was not removed: %s.",
-                      job->member_name, explain_undrained(job->loss));
     else
-        reply_cluster_err(c);
+        refuse_departure(c, job->member_name, "was not removed");
 }
 
 static bool read_member(struct call *c, struct node_id *out)
@@ -981,7 +1029,8 @@ void handle_member_delete(struct call *c)
 
     if (job != NULL && read_member(c, &job->id) &&
         read_flag(c, "keep_invitations", &job->keeps_invitations) &&
-        read_flag(c, "drained", &job->needs_drain))
+        read_flag(c, "drained", &job->needs_drain) &&
+        read_flag(c, "force", &job->is_forced))
         call_run_any(c, remove_answered);
 }
 
@@ -996,14 +1045,15 @@ static void reply_demoted(struct call *c)
                              json_list(job->ended, job->ended_len, json_code),
                              "loss", json_loss(c)));
     else
-        reply_cluster_err(c);
+        refuse_departure(c, job->member_name, "was not demoted");
 }
 
 void handle_member_demote(struct call *c)
 {
     struct cluster_job *job = new_job(c, demote_run);
 
-    if (job != NULL && read_member(c, &job->id))
+    if (job != NULL && read_member(c, &job->id) &&
+        read_flag(c, "force", &job->is_forced))
         call_run_any(c, reply_demoted);
 }
 

@@ -65,6 +65,19 @@ bool loss_is_drained(const struct loss_report *r)
     return r->is_draining && is_finished(r) && loss_is_safe(r);
 }
 
+bool loss_is_known(const struct loss_report *r)
+{
+    return r->losses.total > 0 || r->is_listing;
+}
+
+bool loss_is_known_after_demotion(const struct loss_report *r)
+{
+    for (size_t i = 0; i < r->losses.len; i++)
+        if (hold_kinds[r->losses.at[i].kind].drain == DRAIN_BY_HANDOVER)
+            return true;
+    return r->losses.total > r->losses.len || r->is_listing;
+}
+
 const char *loss_inventory_text(enum loss_inventory i)
 {
     static const char *const texts[] = {
@@ -82,8 +95,10 @@ static void clear_report(struct loss_report *r)
     free(r->listed);
     free(r->configs);
     free(r->overlays);
-    *r = (struct loss_report){
-        .node = r->node, .inventory = r->inventory, .is_stale = r->is_stale};
+    *r = (struct loss_report){.node = r->node,
+                              .inventory = r->inventory,
+                              .is_stale = r->is_stale,
+                              .is_listing = r->is_listing};
 }
 
 void loss_report_free(struct loss_report *r)
@@ -397,6 +412,7 @@ static void on_losses(enum err e, const struct node_id *peer,
 
     if (e == ERR_OK && (e = drain_read_losses(response, &q->own)) != ERR_OK)
         loss_list_clear(&q->own);
+    q->report->is_listing = e == ERR_AGAIN;
     if (e == ERR_OK || e == ERR_UNSUPPORTED)
         continue_inquiry(q, e == ERR_OK ? INVENTORY_COMPLETE
                                         : INVENTORY_UNSUPPORTED);

@@ -50,6 +50,8 @@ struct loss_report {
     bool is_draining;
     bool is_stale; /* this node may lack images or revisions */
     enum loss_inventory inventory;
+    bool
+        is_listing; /* the member has responded that its inventory is unfinished */
     /* Everything that is unavailable without the member. */
     struct loss_list losses;
 
@@ -91,4 +93,9 @@ const char *loss_drain_state(const struct loss_report *r);
 bool loss_is_safe(const struct loss_report *r);
 /* Is it also that of a finished drain? */
 bool loss_is_drained(const struct loss_report *r);
+/* Does the cluster lose content with the member? A member that is still listing its files counts as
+ * having some. Otherwise an unconfirmed report is no known loss, so that a dead node can be removed. */
+bool loss_is_known(const struct loss_report *r);
+/* The same if the member becomes a consumer, from which the members copy only replicas. */
+bool loss_is_known_after_demotion(const struct loss_report *r);
 const char *loss_inventory_text(enum loss_inventory i);
