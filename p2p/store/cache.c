@@ -808,18 +808,20 @@ void store_make_room(struct store *s, uint64_t bytes, store_done_fn *done,
 
 /* ---- life -------------------------------------------------------------------*/
 
-void cache_save_uses(struct store *s)
-{
-    s->cache->is_save_due = true;
-    start_run(s->cache);
-}
-
 static void on_timer(struct timer *t, void *arg)
 {
-    const struct cache *c = arg;
+    struct cache *c = arg;
 
     (void)t;
-    cache_save_uses(c->store);
+    c->is_save_due = true;
+    start_run(c);
+}
+
+/* Without the headroom, a run would also evict, and cache_check() decides when that is due. */
+void cache_save_uses(struct store *s)
+{
+    if (s->cache->used.len > 0 && balance(s) >= headroom(s))
+        on_timer(s->cache->timer, s->cache);
 }
 
 enum err cache_new(struct store *s)

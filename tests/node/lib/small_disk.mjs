@@ -50,6 +50,11 @@ export class SmallDisk {
     return disk;
   }
 
+  get size() {
+    const { blocks, bsize } = statfsSync(this.dir);
+    return blocks * bsize;
+  }
+
   get free() {
     const { bavail, bsize } = statfsSync(this.dir);
     return bavail * bsize;

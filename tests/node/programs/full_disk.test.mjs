@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { formCluster, startNode } from '../lib/cluster.mjs';
@@ -65,6 +66,42 @@ test('the finding of a low disk says how much is cache', (t) =>
     assert.match((await node.cli(['doctor'])).out, /cached files take 2\.00 MiB.*`firn prune`/s);
     await node.succeed((await finding()).command.split(' ').slice(1));
     await until('the finding omits the cache', async () => !/cached|prune/.test(JSON.stringify(await finding())));
+  }));
+
+test('with the default limits, the cache leaves space for other programs', (t) =>
+  scoped(async (scope) => {
+    const MIB = 1 << 20;
+    const disks = [0, 1, 2].map(() => SmallDisk.create(scope, 64 * MIB));
+    if (disks.includes(undefined)) {
+      t.skip('no file system can be mounted here; root may');
+      return;
+    }
+    /** Cache `count` files of 1 MiB, let another program leave `left` MiB, and return a query of the remaining files. */
+    async function crowd(disk, { args = [], count, left, prepare }) {
+      const node = await Firnd.start(scope, { dir: `${disk.dir}/data`, args });
+      const hashes = [];
+      for (let i = 0; i < count; i++)
+        hashes.push((await node.api('POST', '/blobs?tag=build&keep=tag', { body: noise(MIB + i) })).hash);
+      await prepare?.(node, hashes);
+      await node.api('DELETE', '/tags/build');
+      writeFileSync(`${disk.dir}/other`, noise(disk.free - left * MIB));
+      return () => hashes.map((hash) => existsSync(fileOf(node, hash)));
+    }
+    const readAllButLast = async (node, hashes) => {
+      for (const hash of hashes.slice(0, -1)) await node.call('GET', `/api/v1/blobs/${hash}`);
+    };
+    const limited = await crowd(disks[0], { args: ['--store.min_free=1MiB'], count: 10, left: 6 });
+    const [large, small] = await Promise.all([crowd(disks[1], { count: 24, left: 6 }),
+      crowd(disks[2], { args: ['--store.eviction=lfu'], count: 10, left: 6, prepare: readAllButLast })]);
+
+    const fifth = disks[1].size / 5;
+    await until('a fifth of the disk is free', () => disks[1].free >= fifth);
+    await until('the small cache has shrunk to the free space', () => small().filter(Boolean).length <= 8);
+    assert.ok(disks[1].free < fifth + 2 * MIB, 'the node evicts no more than that');
+    assert.deepEqual(large(), large().sort(), 'the oldest files go first');
+    assert.equal(small().filter(Boolean).length, 8);
+    assert.ok(small().at(-1), 'the latest file stays, although it is the first in the order of eviction');
+    assert.ok(limited().every(Boolean), 'store.min_free disables the rule');
   }));
 
 // Even a read changes SQLite's mapped index, for which Btrfs needs a new block after each write-back.
