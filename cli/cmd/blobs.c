@@ -730,7 +730,8 @@ static enum err cmd_tags(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- firn prune ---- */
 
-static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
+static enum err print_pruned(const struct cli *c, const json_t *v, bool is_dry,
+                             struct errmsg *em)
 {
     const json_t *items = json_object_get(v, "items"), *item;
     uint64_t blobs = api_u64(v, "blobs", 0), bytes = api_u64(v, "bytes", 0);
@@ -754,13 +755,18 @@ static void print_pruned(const struct cli *c, const json_t *v, bool is_dry)
         size);
     /* In a common pipe, the notes must not interrupt the list. */
     fflush(stdout);
-    if (blobs > json_array_size(items) && c->quiet && is_dry)
-        cli_warn("the list has only %zu of %" PRIu64 " files",
-                 json_array_size(items), blobs);
-    else if (blobs > json_array_size(items))
+    if (blobs > json_array_size(items) && c->quiet && is_dry) {
+        err_set(em,
+                "the list has only %zu of %" PRIu64
+                " files; without -q, the command prints their total size",
+                json_array_size(items), blobs);
+        return ERR_LIMIT;
+    }
+    if (blobs > json_array_size(items))
         cli_note(c, "and %" PRIu64 " more", blobs - json_array_size(items));
     cli_note(c, "%" PRIu64 " file%s, %s %s", blobs, blobs == 1 ? "" : "s", size,
              is_dry ? "would be deleted" : "deleted");
+    return ERR_OK;
 }
 
 static enum err cmd_prune(struct cli *c, const struct opts *o,
@@ -779,7 +785,7 @@ static enum err cmd_prune(struct cli *c, const struct opts *o,
     if (e == ERR_OK && c->json)
         e = cli_print_json(v);
     else if (e == ERR_OK)
-        print_pruned(c, v, is_dry);
+        e = print_pruned(c, v, is_dry, em);
     return cli_result(e, em, "prune");
 }
 

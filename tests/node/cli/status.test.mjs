@@ -134,7 +134,9 @@ test('a long list of prune stays readable, and a lost list is an error', async (
   const shell = (line) => spawnSync('sh', ['-c', `"$0" --url "$1" ${line}`, process.env.FIRN, node.cliUrl], { encoding: 'utf8' });
 
   assert.match(shell('prune -n --untagged 2>&1').stdout, /^([0-9a-f]{64}\n){100}and 3 more\n103 files, .*\n$/);
-  assert.match(shell('prune -n --untagged -q').stderr, /only 100 of 103 files/);
+  const truncated = shell('prune -n --untagged -q');
+  assert.equal(truncated.status, code.failed);
+  assert.match(truncated.stderr, /only 100 of 103 files/);
   for (const command of ['prune -n --untagged', 'token new ci --scope blobs:read']) {
     const lost = shell(`${command} >/dev/full`);
     assert.notEqual(lost.status, code.ok, command);
