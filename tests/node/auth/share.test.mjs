@@ -161,7 +161,7 @@ test('a node that leaves its cluster serves only what it has shared', async (t) 
 
   await t.test('a removed node stays closed, also when it leaves', async (tt) => {
     const [kept, outsider] = await Promise.all([addFile(other), start(tt)]);
-    await node.api('DELETE', `/cluster/members/${other.id}`);
+    await node.api('DELETE', `/cluster/members/${other.id}?force=true`);
     await until('the node knows of its removal', async () => await stateOf(other) === 'removed');
     assert.equal(await canDownload(outsider, other, kept), false);
     await other.succeed(['cluster', 'leave']);

@@ -486,10 +486,10 @@ test('a failed check of the losses does not count as a safe result', async (t) =
     'GET /api/v1/cluster': { json: { state: 'member', members: [self, other] } },
     [`PUT ${member}/drain`]: { json: {} },
     [`GET ${member}/drain`]: problem(500, 'internal', 'The keys cannot be read.'),
-    [`DELETE ${member}`]: { status: 204 },
+    [`POST ${member}/demote`]: { json: {} },
   });
   const drained = await fake.fails(['cluster', 'drain', 'b'], code.failed, /has not finished/);
   assert.doesNotMatch(drained.err, /is drained/);
-  assert.match((await fake.succeed(['cluster', 'remove', 'b', '--yes'])).err,
+  assert.match((await fake.succeed(['cluster', 'demote', 'b', '--yes'])).err,
     /could not check whether the cluster loses images or configurations/);
 });

@@ -94,7 +94,7 @@ describe('checkpoints of the member list', { concurrency: true }, () => {
     const successor = await addMember(t, founder, options);
     await until('the successor has the checkpoint', () => hasCheckpoint(successor));
     assert.ok(!hasRecordAbout(successor, removed));
-    await founder.quiet('cluster', 'leave');
+    await founder.quiet('cluster', 'leave', '--yes');
     await founder.stop();
     await until('the successor leads', async () =>
       (await keysOf(successor)).leader === successor.id);

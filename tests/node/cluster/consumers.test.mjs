@@ -198,7 +198,7 @@ describe('consumers', { concurrency: true }, () => {
       /^\[\+\]images ok/m.test(String((await node.call('GET', '/readyz?verbose')).body)));
     assert.equal((await node.api('GET', '/images')).items[0].replicas.unreadable, false);
 
-    await node.quiet('cluster', 'leave', '--stay-closed');
+    await node.quiet('cluster', 'leave', '--stay-closed', '--yes');
     for (const { name } of (await node.api('GET', '/docs')).items) {
       if (/-[0-9a-f]{10}$/.test(name)) await node.quiet('docs', 'rm', '--forget', name);
     }

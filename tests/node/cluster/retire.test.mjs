@@ -71,8 +71,15 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.deepEqual([before.safe, before.inventory, before.loss_count], [false, 'complete', 6]);
     assert.deepEqual(summary(await drainOf(b, b)), summary(before));
     assert.match(await a.output(['cluster', 'drain', 'b', '--status']), /6 items .*\n[^]*\n {2}folder site \(/);
-    const refused = await a.call('DELETE', `/api/v1/cluster/members/${b.id}?drained=true`);
-    assert.deepEqual([refused.status, refused.body.code], [409, 'cluster_not_drained']);
+    const member = `/api/v1/cluster/members/${b.id}`;
+    for (const [node, method, path] of [[a, 'DELETE', member], [a, 'DELETE', `${member}?drained=true&force=true`],
+      [a, 'POST', `${member}/demote`], [b, 'DELETE', member], [b, 'DELETE', '/api/v1/cluster']]) {
+      const { status, body } = await node.call(method, path);
+      assert.deepEqual([status, body.code, summary(body.loss)], [409, 'cluster_not_drained', summary(before)], path);
+    }
+    for (const [node, ...args] of [[a, 'remove', 'b'], [a, 'demote', 'b'], [b, 'leave']])
+      await node.fails(['cluster', ...args, '-q'], code.failed,
+        /tag ledger[^]*would lose 6 items\.\n *`firn cluster drain b` copies .* add --yes\.\n$/);
 
     const removal = JSON.parse(await a.output(['cluster', 'remove', '--drain', 'b', '--json']));
     assert.deepEqual([removal.loss.safe, removal.loss.losses], [true, []]);
@@ -193,7 +200,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.freeze(true);
     assert.equal((await drainOf(a, b)).safe, false);
     await b.freeze(false);
-    const { loss } = await b.api('DELETE', '/cluster?report=true&stay_closed=true');
+    const { loss } = await b.api('DELETE', '/cluster?report=true&stay_closed=true&force=true');
     assert.deepEqual(summary(loss).map((line) => line.replace(/-\w+/, '')), ['document metadata not_shared',
       'document private not_shared', 'folder album damaged', 'image precious:1 damaged', 'tag large no_space']);
 
@@ -213,7 +220,10 @@ describe('a member is retired', { concurrency: 3 }, () => {
 
     await c.stop();
     await until('the member is offline', async () => (await drainOf(a, c)).inventory === 'offline');
-    await a.fails(['cluster', 'remove', '--drain', 'c'], code.failed, /c was not removed: it is offline/);
+    for (const args of [['drain'], ['remove', '--drain']])
+      await a.fails(['cluster', ...args, 'c'], code.failed, /c is offline[^]*The drain of c is unconfirmed/);
+    assert.match((await a.call('DELETE', `/api/v1/cluster/members/${c.id}?drained=true`)).body.detail,
+      /c was not removed: it is offline/);
     assert.match((await a.succeed(['cluster', 'remove', 'c', '-q'])).err, /c is offline, so its files.* were not checked/);
   });
 
@@ -265,7 +275,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
       return [...names, 'web'].every((name) => tags.includes(`config:${name}:`));
     });
 
-    assert.match((await b.succeed(['cluster', 'remove', 'a'])).err, /configuration web \(1 earlier revision, /);
+    assert.match((await b.succeed(['cluster', 'remove', '--yes', 'a'])).err, /configuration web \(1 earlier revision, /);
     await b.fails(['publish', '--rollback', 'web', '1'], code.notFound, /No member has the files of revision 1/);
   });
 

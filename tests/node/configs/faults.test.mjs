@@ -136,13 +136,13 @@ describe('members of which one votes', () => {
     assert.equal(atRisk, 1);
   });
 
-  test('a drain finishes with a warning while no leader exists', async (t) => {
+  test('a drain fails as unconfirmed while no leader exists', async (t) => {
     const [voter, b] = await startMembers(t, 2);
     await voter.stop();
-    const { out, err } = await b.succeed(['--json', 'cluster', 'drain', voter.id]);
+    const { code: exitCode, out, err } = await b.cli(['--json', 'cluster', 'drain', voter.id]);
     const { state, stale } = JSON.parse(out);
-    assert.deepEqual([state, stale], ['done', true]);
-    assert.match(err, /^Warning: this node has no leader/);
+    assert.deepEqual([exitCode, state, stale], [code.failed, 'done', true]);
+    assert.match(err, /^Warning: this node has no leader[^]*is unconfirmed/);
     const refused = await b.terminal(['cluster', 'remove', voter.id], { input: 'n\n' });
     assert.match(refused.screen, /has no leader[^]*Continue anyway\?/);
     assert.equal(refused.code, code.cancelled);

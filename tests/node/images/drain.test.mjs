@@ -125,7 +125,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     }
     assert.equal((await a.api('GET', '/cluster')).members.length, 3);
 
-    const left = await c.succeed(['cluster', 'leave', '--stay-closed', '-q']);
+    const left = await c.succeed(['cluster', 'leave', '--stay-closed', '-q', '--yes']);
     assert.equal(left.out, '');
     assert.match(left.err, /^Warning: without c, .*\n {2}silver:1 /);
     await until('the founder knows that the node has left',

@@ -46,7 +46,7 @@ import { machinePath } from '../lib/machine.js';
  *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
  * @property {(id: string) => Path<Rest.Drain>} memberDrain
  * @property {(id: string) => string} memberLabels
- * @property {(id: string) => Path<never, { revoked_invitations: Rest.Invitation[] }>} memberDemote
+ * @property {(id: string, options?: Query) => Path<never, { revoked_invitations: Rest.Invitation[] }>} memberDemote
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
  * @property {(options?: Query) => string} blobBatch
@@ -199,7 +199,7 @@ export const routes = /** @type {Routes} */ ({
   member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
   memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
   memberLabels: (id) => `api/v1/cluster/members/${part(id)}/labels`,
-  memberDemote: (id) => `api/v1/cluster/members/${part(id)}/demote`,
+  memberDemote: (id, options = {}) => `api/v1/cluster/members/${part(id)}/demote${query(options)}`,
   topology: (filter = {}) => `${base}/topology${query(filter)}`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,

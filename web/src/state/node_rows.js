@@ -92,7 +92,7 @@ function stateOf(member, peer, drawn, drain) {
   if (member?.state === 'offline') return member.state_unknown ? 'unknown' : 'offline';
   if (!member && clusterState.value === 'secret' && peer && isMissed(peer) && drawn?.state === 'lost')
     return 'offline';
-  if (drain?.state === 'done') return 'drained';
+  if (drain?.state === 'done' && drain.safe) return 'drained';
   if (drain?.state === 'blocked') return 'blocked';
   if (drain?.state === 'copying') return 'draining';
   return member?.state ?? peer?.state ?? (drawn?.state === 'lost' ? 'offline' : 'online');

@@ -84,13 +84,14 @@ export function DrainProgress({ row: { name, drain } }) {
   const { state, images, remaining } = drain;
   return html`
     <section class=${`drain-progress ${state}`} aria-label="Drain">
-      <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image${isChecked(drain) ? ' or a file' : ''}.`
+      <p role="status">${state === 'done' && !drain.safe ? `The drain of ${name} is unconfirmed, so content may remain on that node.`
+        : state === 'done' ? `${name} is drained, and can be removed without losing an image${isChecked(drain) ? ' or a file' : ''}.`
         : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when ${
           remaining ? 'you start or add a node, free space, or lower the number of replicas' : 'the causes below are resolved'}.`
           : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
       ${state !== 'copying' && inventoryWarning(drain, name)}
       ${staleWarning(drain)}
-      ${(state === 'done' || remaining > 0) && html`<${Bar} label="Images that other nodes have"
+      ${((state === 'done' && drain.safe) || remaining > 0) && html`<${Bar} label="Images that other nodes have"
         percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />`}
       <${Remaining} drain=${drain} />
     </section>`;
@@ -159,8 +160,8 @@ function LossReport({ drain, name, stays }) {
     </div>${warnings}`;
 }
 
-/** @param {NodeRow} row */
-const lostContent = async (row, stays = false) => html`<${LossReport} drain=${await readLoss(row)} name=${row.name} stays=${stays} />`;
+/** The user accepts only a loss that the dialog has shown. @type {(drain?: Rest.Drain | null) => string} */
+const forceFor = (drain) => (drain?.loss_count ? 'true' : '');
 
 /** @type {(id: string, request: () => Promise<unknown>) => Promise<void>} */
 async function depart(id, request) {
@@ -181,15 +182,16 @@ const revokedText = ({ length }) => (length ? `Revoked ${count(length, 'invitati
 /** @param {NodeRow} row */
 async function demote(row) {
   const { id, name } = row;
+  const drain = await readLoss(row);
   confirmLoss({
     title: `Make ${name} a consumer?`, confirm: 'Demote',
     lost: html`<div class="loss">
-      ${await lostContent(row, true)}
+      <${LossReport} drain=${drain} name=${name} stays />
       <p>${name} can still read everything, but it cannot change the cluster, vote or hold replicas.
         The invitations that it may know are revoked.</p>
       <p>To undo this, you must remove ${name} and invite it again.</p></div>`,
     async run() {
-      const { revoked_invitations: revoked } = await call('POST', routes.memberDemote(id));
+      const { revoked_invitations: revoked } = await call('POST', routes.memberDemote(id, { force: forceFor(drain) }));
       await reloadCluster();
       say(`${name} is a consumer`, revokedText(revoked));
     },
@@ -214,7 +216,8 @@ async function remove(row) {
   /** @type {(answer: Record<string, string>) => Promise<void>} */
   const removeNow = ({ revoke, drains }) => depart(id, async () => {
     const { revoked_invitations: revoked } = await call('DELETE',
-      routes.member(id, { keep_invitations: reusable && !revoke ? 'true' : '', drained: drains ? 'true' : '' }));
+      routes.member(id, { keep_invitations: reusable && !revoke ? 'true' : '', drained: drains ? 'true' : '',
+        force: drains ? '' : forceFor(drain) }));
     say(`${name} was removed`, revokedText(revoked));
   });
   confirmLoss({
@@ -245,17 +248,17 @@ async function remove(row) {
 
 /** @param {NodeRow} row */
 export async function leave(row) {
-  const [content, { join }] = await Promise.all([lostContent(row), call('GET', routes.ownCluster())]);
+  const [drain, { join }] = await Promise.all([readLoss(row), call('GET', routes.ownCluster())]);
   confirmLoss({
     title: 'Leave the cluster?', confirm: 'Leave',
     lost: html`<div class="loss">
-      ${content}
+      <${LossReport} drain=${drain} name=${row.name} />
       <p>${row.name} keeps its files and documents. It loses the cluster’s consistent keys and the
         files of other members${join ? '' : ', and needs a new invitation to rejoin'}.</p>
       ${join && html`<p>At its next start, ${row.name} tries to join with its configured invitation. To prevent that,
         remove ${join.source ?? 'the invitation from its settings'}.</p>`}</div>`,
     run: () => depart(row.id, async () => {
-      await call('DELETE', routes.ownCluster());
+      await call('DELETE', routes.ownCluster({ force: forceFor(drain) }));
       say('This node has left the cluster');
     }),
   });
