@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/cmd/cmd.h"
@@ -49,6 +50,23 @@ static enum err ask_data_dir(struct cli *c, json_t **node, const char **out,
     return ERR_OK;
 }
 
+/* Returns the node at the URL if it runs on the data directory `dir`, or NULL. A job can then give
+ * --data-dir whether or not the node runs. */
+static json_t *hint_node_of(struct cli *c, const char *dir)
+{
+    struct stat given, used;
+    struct addr where;
+    json_t *node =
+        http_is_here(c->http, &where) ? api_hint(c, "/api/v1/node") : NULL;
+
+    if (*api_data_dir(node) == '/' && stat(api_data_dir(node), &used) == 0 &&
+        stat(dir, &given) == 0 && given.st_dev == used.st_dev &&
+        given.st_ino == used.st_ino)
+        return node;
+    json_decref(node);
+    return NULL;
+}
+
 /* Find a revision that includes every acknowledged write. A follower acknowledges a write before it
  * applies it, so only the leader can confirm that revision. No failure prevents the backup. */
 static void ask_revision(struct cli *c, const json_t *node, struct backup *b)
@@ -56,25 +74,22 @@ static void ask_revision(struct cli *c, const json_t *node, struct backup *b)
     const json_t *membership = json_object_get(node, "cluster"), *keys;
     json_auto_t *cluster = NULL, *list = NULL;
     const char *state;
+    bool is_saving;
 
     /* A recovery never uses the keys of a consumer. */
     if (api_flag(membership, "consumer") ||
         strcmp(api_str(membership, "state"), "member") != 0)
         return;
+    /* This read also waits for the end of an election. */
+    list = api_hint(c, "/api/v1/cluster/kv?limit=1");
     cluster = api_hint(c, "/api/v1/cluster");
-    if (cluster == NULL) {
-        b->may_lack_writes = true;
-        return;
-    }
     keys = json_object_get(cluster, "keys");
     state = api_str(keys, "state");
-    if (strcmp(state, "ready") == 0)
-        list = api_hint(c, "/api/v1/cluster/kv?limit=1");
-    if (list == NULL)
-        b->may_lack_writes = true;
     /* In the other states, no Raft process saves the keys. */
-    if (strcmp(state, "ready") == 0 || strcmp(state, "no_leader") == 0)
-        b->revision = api_u64(b->may_lack_writes ? keys : list, "revision", 0);
+    is_saving = strcmp(state, "ready") == 0 || strcmp(state, "no_leader") == 0;
+    b->may_lack_writes = list == NULL || !is_saving;
+    if (is_saving)
+        b->revision = api_u64(list != NULL ? list : keys, "revision", 0);
 }
 
 /* The backup is right nevertheless. --quiet and --json suppress no damage of the node. */
@@ -127,9 +142,8 @@ static enum err report_gaps(const struct backup *b, struct errmsg *em)
                  "while the node is stopped. If the majority is lost "
                  "permanently, `firn cluster recover` keeps the writes in the "
                  "log of the node or of that copy.",
-                 b->is_running
-                     ? "when the node reaches"
-                     : "without --data-dir when the node runs and reaches");
+                 b->is_running ? "when the node reaches"
+                               : "when the node runs and reaches");
     err_set(em, "the backup in %s is incomplete, but has everything else",
             b->to);
     return ERR_MISMATCH;
@@ -175,6 +189,8 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
 
     if (b.from == NULL)
         e = ask_data_dir(c, &node, &b.from, em);
+    else
+        node = hint_node_of(c, b.from);
     b.is_running = e == ERR_OK && node != NULL;
     if (b.is_running)
         ask_revision(c, node, &b);

@@ -129,7 +129,7 @@ test('counters that cannot be saved are reported, saved later and backed up', { 
   rmSync(path, { recursive: true });
   await until('the write is repeated', async () => await host.metric('firn_trust_counters_unsaved') === 0);
   const backup = join(dir, 'backup');
-  await succeed(['backup', '--data-dir', host.dir, backup]);
+  await host.succeed(['backup', backup]);
   assert.ok(readFileSync(join(backup, 'counters'), 'utf8').includes(` ${counter} `));
 });
 

@@ -148,6 +148,22 @@ test('a voter and a consumer that return to snapshots need no recovery', async (
   await members[2].fails(['cluster', 'recover', '--yes'], 1, /No recovery is needed/);
 });
 
+test('a voter that `firn restore` returns to a snapshot makes no majority with an outdated one', async () => {
+  const [absent, crashed, restored] = members;
+  await untilVoters(nodes, 3);
+  const [copy] = await takeSnapshots([restored]);
+  await absent.stop();
+  await until('the write is acknowledged', async () => (await callKey(crashed, 'PUT', 'k', { body: 'acknowledged' })).status === 200);
+  await crashed.kill9();
+  await restored.stop();
+  await restored.succeed(['restore', copy, '--data-dir', restored.dir]);
+  await each([restored, absent], start);
+  await restored.untilLogged(/rejoins Raft: it was restored from a snapshot/);
+  await start(crashed);
+  await untilValue('acknowledged');
+  await untilVoters(nodes, 3);
+});
+
 test('after all members return to snapshots, the hosts keep their content until the recovery', async () => {
   await restore(members, snapshots);
   await untilFinding(members, 'keys_ahead', 'strict', 'plain');
@@ -173,7 +189,8 @@ test('after all members return to snapshots, the hosts keep their content until 
 test('backups from before an earlier recovery do not bring back its numbers', async (t) => {
   const backups = await each(members, async (node, i) => {
     const backup = join(tempDir(t), 'backup');
-    await node.succeed(['backup', backup, '--data-dir', snapshots[i]]);
+    // The snapshots are those of running nodes.
+    await node.fails(['backup', backup, '--data-dir', snapshots[i], '-q'], 5, /may lack the latest writes/);
     return backup;
   });
   await restore(members, backups);

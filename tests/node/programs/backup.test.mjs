@@ -141,6 +141,9 @@ test('a backup has the keys that were just written, or fails', async (t) => {
   for (const value of ['first', 'acknowledged']) await node.quiet('kv', 'set', 'key', value);
   await node.succeed(['backup', dir]);
   assert.ok(readFileSync(join(dir, 'raft/state')).includes('acknowledged'));
+  await node.quiet('kv', 'set', 'other', 'latest');
+  await node.succeed(['backup', dir, '--data-dir', node.dir]);
+  assert.ok(readFileSync(join(dir, 'raft/state')).includes('latest'));
 
   await voter.stop();
   assert.doesNotMatch((await succeed(['backup', `${dir}.stopped`, '--data-dir', voter.dir])).err, warning);

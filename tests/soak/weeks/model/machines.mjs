@@ -105,6 +105,8 @@ export class Machines {
     }
     // A snapshot, or a backup, has the damage that the node had not noticed.
     await succeed(['restore', dir, '--data-dir', node.dir, '--force']);
+    // A hypervisor that returns to a snapshot leaves no such mark, which is the harder case.
+    rmSync(join(node.dir, 'raft/restored'), { force: true });
     await node.disk?.flush();
     await this.round.outages.start(node);
   }
