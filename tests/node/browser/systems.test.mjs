@@ -300,7 +300,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
       .getByRole('listitem').filter({ hasText: /configuration nginx/ }).first().waitFor();
     await confirm('Cancel');
 
-    await atlas.api('DELETE', `/cluster/members/${birch.id}`, { headers });
+    await atlas.api('DELETE', `/cluster/members/${birch.id}?force=true`, { headers });
     await goTo(page, 'Logs');
     await page.getByRole('option', { name: 'birch' }).waitFor({ state: 'detached' });
     await page.getByLabel('Node', { exact: true }).selectOption('A removed node…');

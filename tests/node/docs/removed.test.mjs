@@ -65,7 +65,7 @@ test('a removed node is forgotten, also by a member that was offline', { skip: l
 
 test('the entries of a node return when the node joins again', { skip: lacking('sqlite3') }, async (t) => {
   const [founder, , node] = await clusterWithImage(t);
-  await node.api('DELETE', '/cluster');
+  await node.api('DELETE', '/cluster?force=true');
   await untilKeys(founder, node, '');
   await admit(founder, node);
   await untilKeys(founder, node, 'copy node state');

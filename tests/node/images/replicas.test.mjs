@@ -514,7 +514,7 @@ describe('replicas', TOGETHER, () => {
     assert.ok(await hasReplica(b, own));
     assert.ok(hasFile(b, clashing));
 
-    await b.succeed(['cluster', 'leave']);
+    await b.succeed(['cluster', 'leave', '--yes']);
     await allHave([b], clashing);
     assert.ok(await hasReplica(b, own));
   });
@@ -525,7 +525,7 @@ describe('replicas', TOGETHER, () => {
       const own = await addImage(b, 'own:1');
       await formCluster([a, b], 'lab');
       const image = await replicate([a, b], 'x:1');
-      await b.succeed(['cluster', 'leave']);
+      await b.succeed(['cluster', 'leave', '--yes']);
       await formCluster([b], 'lab');
       const names = async () => (await b.api('GET', '/images')).items.map(({ name }) => name);
       assert.deepEqual(await names(), ['own']);
@@ -547,7 +547,7 @@ describe('replicas', TOGETHER, () => {
       await a.succeed(['config', 'set', 'store.scrub_interval=48h', '--all']);
       await until('the setting has arrived', () => /store.scrub_interval is 48h/.test(b.log));
 
-      await b.succeed(['cluster', 'leave']);
+      await b.succeed(['cluster', 'leave', '--yes']);
       await until('the setting has ended', () => /store.scrub_interval is 720h/.test(b.log));
       assert.equal((await b.call('GET', '/api/v1/images/x/stable')).status, 404);
       assert.ok(await hasReplica(b, kept));

@@ -38,7 +38,7 @@ async function join(node, other) {
 }
 
 async function leave(node) {
-  if ((await clusterOf(node)).state !== 'none') await node.call('DELETE', '/api/v1/cluster');
+  if ((await clusterOf(node)).state !== 'none') await node.call('DELETE', '/api/v1/cluster?force=true');
 }
 
 export const actions = {

@@ -229,9 +229,9 @@ test('members report who joins, goes offline, returns, leaves and is removed', a
     (await eventsOf(a, 'member')).findLast((it) => it.id === c.id).news === 'online');
   await c.api('GET', '/images/os/1');
   assert.deepEqual((await eventsOf(c, 'image')).filter((it) => it.version === '1'), []);
-  await a.api('DELETE', `/cluster/members/${c.id}`);
+  await a.api('DELETE', `/cluster/members/${c.id}?force=true`);
   await untilEvent(b, 'member', { news: 'removed', id: c.id });
-  await b.api('DELETE', '/cluster');
+  await b.api('DELETE', '/cluster?force=true');
   await untilEvent(a, 'member', { news: 'left', id: b.id });
   await untilEvent(b, 'member', { news: 'left', id: b.id });
 });
