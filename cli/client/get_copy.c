@@ -167,7 +167,7 @@ enum err copy_fill(void *arg, size_t i, int fd, struct errmsg *em)
         err_set(em, "the node's copy is damaged\n"
                     "`firn verify` names all damaged files of a folder.");
     if (e != ERR_OK && e != ERR_CANCELLED)
-        err_wrap(em, "%.*s", (int)path->len, (const char *)path->ptr);
+        err_wrap(em, "%s", manifest_show(*path).text);
     return e;
 }
 

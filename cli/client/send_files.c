@@ -180,7 +180,7 @@ static enum err send_file(struct pool_worker *w, struct file_sender *s,
                 "%s\nTo continue without it, add --skip-unreadable or "
                 "--exclude PATTERN.",
                 em->text);
-    return cli_result(e, em, "%s", source);
+    return cli_result(e, em, "%s", manifest_show(slice_of_string(source)).text);
 }
 
 /* ---- a batch of small files ---- */

@@ -39,7 +39,8 @@ struct tree_scan {
     size_t unreadable;
     struct buf skipped; /* as in struct tree_list */
     bool lacks_memory;
-    struct errmsg first; /* the first unreadable path and its error */
+    struct errmsg first;      /* the first unreadable path and its error */
+    struct errmsg unstorable; /* the first path with a fault, and that fault */
     const struct tree_read_config *config;
 };
 
@@ -134,7 +135,8 @@ static void note_unreadable(struct tree_scan *w, const char *source,
     const char *why = has_vanished ? TREE_VANISHED : strerror(errno);
 
     if (!has_vanished && w->unreadable++ == 0)
-        err_set(&w->first, "%.200s (%s)", source, why);
+        err_set(&w->first, "%s (%s)",
+                manifest_show(slice_of_string(source)).text, why);
     w->config->note(w->config->arg, source, why);
     if (!has_vanished)
         add_skipped(w, source + name_at);
@@ -175,7 +177,6 @@ static enum err add_item(struct tree_scan *w, char *source, size_t name_at,
 static const char *find_reason(const char *path, const struct stat *st)
 {
     const char *name = strrchr(path, '/');
-    struct slice s = slice_of_string(path);
 
     name = name != NULL ? name + 1 : path;
     if (!S_ISREG(st->st_mode) && !S_ISDIR(st->st_mode) && !S_ISLNK(st->st_mode))
@@ -184,7 +185,23 @@ static const char *find_reason(const char *path, const struct stat *st)
                                        : "is a device";
     if (tree_is_part(name, strlen(name)))
         return "is an incomplete download";
-    return manifest_path_fault(&s);
+    return NULL;
+}
+
+/* Even --skip-unreadable cannot skip such a path: the collection could not record it, so a mirror
+ * would delete its copy. */
+static bool check_path(struct tree_scan *w, const char *source, size_t name_at)
+{
+    struct slice path = slice_of_string(source + name_at);
+    const char *fault = manifest_path_fault(&path);
+
+    if (fault == NULL)
+        return true;
+    if (w->unstorable.text[0] == '\0')
+        err_set(&w->unstorable, "%s (%s)",
+                manifest_show(slice_of_string(source)).text, fault);
+    w->config->note(w->config->arg, source, fault);
+    return false;
 }
 
 /* The mode decides for the user's own files, which saves a system call for each.
@@ -212,9 +229,9 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
         free(source);
         return ERR_OK;
     }
-    if (reason != NULL) {
+    if (reason != NULL)
         w->config->note(w->config->arg, source, reason);
-
+    if (reason != NULL || !check_path(w, source, name_at)) {
         free(source);
         return ERR_OK;
     }
@@ -449,6 +466,13 @@ enum err tree_read(const char *const *paths, size_t len,
     if (e == ERR_OK && config->cli != NULL && config->excludes != NULL)
         note_unused_patterns(&w);
     drop_unreadable(&w);
+    if (e == ERR_OK && w.unstorable.text[0] != '\0') {
+        err_set(em,
+                "%s cannot be stored, so nothing was stored\n"
+                "Rename it, or skip it with --exclude PATTERN.",
+                w.unstorable.text);
+        e = ERR_CONFLICT;
+    }
     if (e == ERR_OK && w.unreadable > 0 &&
         !opts_has(config->opts, "skip-unreadable"))
         e = fail_unreadable(&w, em);

@@ -50,12 +50,13 @@ struct tree_read_config {
  * links inside folders are listed as links. A folder gets its own entry if it
  * is empty, if its mode is not 0755, or with --times.
  *
- * These are skipped with a note: sockets, pipes, devices, names with control
- * characters, partial files of a tree_writer and, with --skip-unreadable,
- * unreadable paths. Excluded paths are neither opened nor reported.
+ * These are skipped with a note: sockets, pipes, devices, partial files of a
+ * tree_writer and, with --skip-unreadable, unreadable paths. Excluded paths
+ * are neither opened nor reported.
  *   ERR_INVALID   two paths have the same name, one has none ("/"), or a rule is ambiguous or not applied
  *   ERR_NOT_FOUND a path does not exist, or nothing is left to send
  *   ERR_ACCESS    files cannot be read; a note names each
+ *   ERR_CONFLICT  paths have a manifest_path_fault(); a note names each
  *   ERR_CANCELLED interrupt_seen()
  *   ERR_NOMEM, ERR_IO, ... */
 ERR_RESULT enum err tree_read(const char *const *paths, size_t len,

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "cli/util/cli.h"
+#include "formats/manifest.h"
 
 #define STICKY_NAMED_MAX 3
 
@@ -51,7 +52,8 @@ void uncarried_add(struct uncarried *u, const char *path, const struct stat *st)
     if ((st->st_mode & S_ISVTX) != 0 &&
         ++u->counts[UNCARRIED_STICKY] <= STICKY_NAMED_MAX)
         err_set(&u->sticky, "%s%s%.80s", u->sticky.text,
-                *u->sticky.text != '\0' ? ", " : "", path);
+                *u->sticky.text != '\0' ? ", " : "",
+                manifest_show(slice_of_string(path)).text);
 }
 
 static int compare_inodes(const void *a, const void *b)

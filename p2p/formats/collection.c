@@ -21,16 +21,6 @@ enum record {
     RECORD_SKIPPED
 };
 
-/* Control characters are fine here: the name is what iroh made it. */
-static bool is_utf8(const struct slice *s)
-{
-    size_t i = 0, n = 1;
-
-    for (; n > 0 && i < s->len; i += n)
-        n = utf8_len(s->ptr + i, s->len - i);
-    return n > 0;
-}
-
 /* ---- reading --------------------------------------------------------------*/
 
 static bool read_head(struct cursor *c, const char *head, size_t len)
@@ -60,7 +50,7 @@ static bool read_names(struct cursor *c, struct collection *out)
     for (size_t i = 0; i < out->files; i++) {
         struct slice *name = &out->names[i];
 
-        if (!cursor_sized(c, SIZE_MAX, name) || !is_utf8(name))
+        if (!cursor_sized(c, SIZE_MAX, name) || !manifest_is_utf8(name))
             return false;
         out->entries[i] = (struct manifest_entry){
             .kind = MANIFEST_FILE, .mode = MANIFEST_FILE_MODE, .path = *name};
@@ -107,7 +97,7 @@ static bool read_about_file(struct cursor *c, uint64_t kind,
     if (kind == RECORD_MODE)
         return read_mode(c, &file->mode);
     take_rest(c, &file->path);
-    return !is_utf8(&file->path);
+    return !manifest_is_utf8(&file->path);
 }
 
 /* A time that is out of range costs only itself, not the collection. */
@@ -248,7 +238,7 @@ static enum err find_taken(const struct manifest_entry *entries, size_t len,
     for (size_t i = 0; i < len; i++) {
         const struct slice *path = &entries[i].path;
 
-        if (entries[i].kind == MANIFEST_FILE && is_utf8(path))
+        if (entries[i].kind == MANIFEST_FILE && manifest_is_utf8(path))
             out->paths[out->len++] = *path;
     }
     qsort(out->paths, out->len, sizeof *out->paths, compare_paths);
@@ -300,7 +290,7 @@ static enum err write_names(struct buf *b, const struct manifest_entry *entries,
 
         if (entries[i].kind != MANIFEST_FILE)
             continue;
-        if (is_utf8(path)) {
+        if (manifest_is_utf8(path)) {
             e = buf_add_sized(b, path->ptr, path->len);
             continue;
         }
@@ -413,7 +403,7 @@ static enum err write_records(struct buf *b,
         } else {
             if (entry->mode != MANIFEST_FILE_MODE)
                 e = write_mode(b, entry, index, &rest);
-            if (e == ERR_OK && !is_utf8(&entry->path))
+            if (e == ERR_OK && !manifest_is_utf8(&entry->path))
                 e = write_path(b, entry, index, &rest);
         }
         if (e == ERR_OK && entry->mtime.is_known)

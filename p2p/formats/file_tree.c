@@ -46,8 +46,7 @@ static enum err fail_errno(struct errmsg *em, const struct slice *path)
 {
     int errnum = errno;
 
-    err_set(em, "%.*s: %s", (int)path->len, (const char *)path->ptr,
-            strerror(errnum));
+    err_set(em, "%s: %s", manifest_show(*path).text, strerror(errnum));
     return err_from_errno(errnum);
 }
 
@@ -717,15 +716,16 @@ static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
     set_time(fd, NULL, 0, &mtime);
     if (!has_size(entry) || (uint64_t)st.st_size == entry->size)
         return ERR_OK;
-    err_set(em, "%.*s: received %llu bytes instead of %llu",
-            (int)entry->path.len, (const char *)entry->path.ptr,
-            (unsigned long long)st.st_size, (unsigned long long)entry->size);
+    err_set(em, "%s: received %llu bytes instead of %llu",
+            manifest_show(entry->path).text, (unsigned long long)st.st_size,
+            (unsigned long long)entry->size);
     return ERR_TRUNCATED;
 }
 
 static enum err fail_busy(const char *name, struct errmsg *em)
 {
-    err_set(em, "%s: another process is writing this file", name);
+    err_set(em, "%s: another process is writing this file",
+            manifest_show(slice_of_string(name)).text);
     return ERR_BUSY;
 }
 
@@ -993,12 +993,8 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
 static const char *find_link_fault(const struct tree_writer *w,
                                    const struct manifest_entry *entry)
 {
-    const struct slice *target = &entry->target;
-
     /* Any other fault concerns the place to which the link leads. */
-    if (w->config.allows_outside_links && target->len > 0 &&
-        target->len <= MANIFEST_PATH_MAX &&
-        memchr(target->ptr, '\0', target->len) == NULL)
+    if (w->config.allows_outside_links && manifest_is_target(&entry->target))
         return NULL;
     return manifest_link_fault(entry);
 }

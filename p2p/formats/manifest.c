@@ -7,7 +7,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/escape.h"
 #include "base/moment.h"
+#include "base/text.h"
 
 /* ---- times ----------------------------------------------------------------*/
 
@@ -60,15 +62,42 @@ static const char *part_fault(const uint8_t *part, size_t len)
         return "a part of the path is \".\"";
     if (len == 2 && part[0] == '.' && part[1] == '.')
         return "a part of the path is \"..\"";
-    for (size_t i = 0; i < len; i++)
-        if (part[i] < 0x20 || part[i] == 0x7f)
-            return "the path has a control character";
+    if (memchr(part, '\0', len) != NULL)
+        return "the path has a zero byte";
     return NULL;
+}
+
+bool manifest_is_utf8(const struct slice *path)
+{
+    size_t i = 0, n = 1;
+
+    for (; n > 0 && i < path->len; i += n)
+        n = utf8_len(path->ptr + i, path->len - i);
+    return n > 0;
+}
+
+bool manifest_has_control(const struct slice *path)
+{
+    for (size_t i = 0; i < path->len; i++)
+        if (path->ptr[i] < 0x20 || path->ptr[i] == 0x7f)
+            return true;
+    return false;
+}
+
+struct shown_path manifest_show(struct slice path)
+{
+    struct shown_path shown;
+    size_t len = escape_text(ESCAPE_PLAIN, &path, shown.text,
+                             sizeof shown.text - sizeof "...");
+
+    snprintf(shown.text + len, sizeof "...", "%s", path.len > 0 ? "..." : "");
+    return shown;
 }
 
 const char *manifest_path_fault(const struct slice *path)
 {
     const char *fault = NULL;
+    struct slice top;
 
     if (path->len == 0)
         return "the path is empty";
@@ -76,6 +105,9 @@ const char *manifest_path_fault(const struct slice *path)
         return "the path begins with \"/\"";
     if (path->len > MANIFEST_PATH_MAX)
         return "the path is longer than 4095 bytes";
+    top = manifest_top(path);
+    if (manifest_has_control(&top))
+        return "a top-level name has a control character";
     for (size_t begin = 0; fault == NULL && begin <= path->len;) {
         const uint8_t *part = path->ptr + begin;
         const uint8_t *slash =
@@ -88,6 +120,12 @@ const char *manifest_path_fault(const struct slice *path)
     return fault;
 }
 
+bool manifest_is_target(const struct slice *target)
+{
+    return target->len > 0 && target->len <= MANIFEST_PATH_MAX &&
+           memchr(target->ptr, '\0', target->len) == NULL;
+}
+
 /* ".." must not follow a name: the name could be a link, and ".." would then
  * lead elsewhere. */
 const char *manifest_link_fault(const struct manifest_entry *link)
@@ -96,8 +134,7 @@ const char *manifest_link_fault(const struct manifest_entry *link)
     size_t depth = 0;
     bool has_name = false;
 
-    if (to->len == 0 || to->len > MANIFEST_PATH_MAX ||
-        memchr(to->ptr, '\0', to->len) != NULL)
+    if (!manifest_is_target(to))
         return "the link has no valid target";
     for (size_t i = 0; i < path->len; i++)
         depth += path->ptr[i] == '/';

@@ -2,7 +2,8 @@
  * their relative paths, for transfer to another machine.
  *
  * A path has "/" between its parts, no part that is empty, "." or "..", and no
- * control character; it need not be UTF-8. A list that came from a peer may hold
+ * NUL; it need not be UTF-8. Its first part has no control character either, because
+ * that part serves as a name in lists and URLs. A list that came from a peer may hold
  * anything until manifest_check() has marked what cannot be written.
  *
  * Thread: any; no state. */
@@ -62,6 +63,21 @@ struct manifest_time manifest_time_parse(const char *text);
 /* Returns the reason why this path is not allowed below a folder, or NULL if it
  * is allowed. */
 const char *manifest_path_fault(const struct slice *path);
+
+/* Is the path valid UTF-8? Control characters are valid. */
+bool manifest_is_utf8(const struct slice *path);
+
+/* Has the path a byte below 0x20, or 0x7f? */
+bool manifest_has_control(const struct slice *path);
+
+/* A path for a message: escaped as by ESCAPE_PLAIN, and truncated with "...". */
+struct shown_path {
+    char text[256];
+};
+struct shown_path manifest_show(struct slice path);
+
+/* Can a link with this target exist? */
+bool manifest_is_target(const struct slice *target);
 
 /* Returns the reason why this link could lead out of the folder, judged by its
  * target string alone, or NULL. Links that pass this check cannot lead out in

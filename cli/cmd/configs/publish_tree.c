@@ -114,6 +114,10 @@ enum err publish_tree_read(const struct cli *c, const char *path,
     if (e == ERR_OK)
         e = tree_read(&path, 1, &config, out, em);
     exclude_clear(&excludes);
+    for (size_t i = 0; e == ERR_OK && i < out->len; i++)
+        if (manifest_has_control(&out->entries[i].path))
+            note_omission(&omitted, out->sources[i],
+                          "the path has a control character");
     if (omitted.count > 1)
         err_set(&omitted.first, "%s, nor can %zu more", omitted.first.text,
                 omitted.count - 1);

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/shell.h"
+#include "base/text.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
 #include "cli/util/table.h"
@@ -20,6 +22,21 @@ struct level {
 
 /* ---- output ---- */
 
+static void print_target(const json_t *link)
+{
+    const char *base64 = api_str(link, "target_b64");
+    char bytes[BASE64_SIZE(MANIFEST_PATH_MAX)] = "";
+    size_t len = strlen(base64);
+
+    if (len > 0 && len < sizeof bytes &&
+        base64_parse(base64, len, (uint8_t *)bytes, &len) == ERR_OK) {
+        bytes[len] = '\0';
+        term_put(stdout, bytes);
+    } else {
+        term_put(stdout, api_str(link, "target"));
+    }
+}
+
 static void print_row(const json_t *entry)
 {
     const char *kind = api_str(entry, "kind");
@@ -34,7 +51,7 @@ static void print_row(const json_t *entry)
         printf("/ (%" PRIu64 " file%s)", files, files == 1 ? "" : "s");
     if (strcmp(kind, "link") == 0) {
         fputs(" -> ", stdout);
-        term_put(stdout, api_str(entry, "target"));
+        print_target(entry);
     }
     puts(json_is_false(json_object_get(entry, "held")) ? "  (incomplete)" : "");
 }
@@ -89,6 +106,22 @@ static void print_sum(const struct level *l)
 
 /* ---- requests ---- */
 
+/* A query is text, so other bytes need base64. */
+static void add_folder_param(struct path *p, const char *root,
+                             const char *below)
+{
+    char path[MANIFEST_PATH_MAX + 2], base64[BASE64_SIZE(sizeof path)];
+
+    snprintf(path, sizeof path, "%s%s%s", root,
+             *root != '\0' && *below != '\0' ? "/" : "", below);
+    if (utf8_is_text(path, strlen(path))) {
+        path_query(p, "path", path);
+        return;
+    }
+    base64_format(path, strlen(path), base64);
+    path_query(p, "path_b64", base64);
+}
+
 /* `below` is relative to the top-level folder `root`. If that is NULL, it is relative to the folder
  * that contains all entries, if there is one. */
 static enum err list_level(struct level *l, const char *root, const char *below,
@@ -109,11 +142,8 @@ static enum err list_level(struct level *l, const char *root, const char *below,
     path_start(&p, t.prefix);
     path_segment(&p, l->hash);
     path_fixed(&p, "/entries");
-    if (root != NULL) {
-        path_query(&p, "path", root);
-        path_fixed(&p, *root != '\0' && *below != '\0' ? "%2F" : "");
-        path_segment(&p, below);
-    }
+    if (root != NULL)
+        add_folder_param(&p, root, below);
     if (e == ERR_OK)
         e = pages_walk(l->c, &p, print_entry, l, em);
     return e;
@@ -147,7 +177,8 @@ static enum err find_folder(struct cli *c, char *word, struct resolved *out,
     char *cut = NULL;
 
     for (;;) {
-        enum err e = strlen(word) > MANIFEST_PART_MAX || *word == '\0'
+        enum err e = strlen(word) > MANIFEST_PART_MAX || *word == '\0' ||
+                             !utf8_is_text(word, strlen(word))
                          ? ERR_NOT_FOUND
                          : resolve_source(c, word, out, em);
         char *slash = strrchr(word, '/');

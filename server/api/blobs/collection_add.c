@@ -338,8 +338,7 @@ static bool read_target(struct body_reader *r, const struct entry_fields *f,
                             "a link must have either target or target_b64");
     if (!keep_text(r, f->target, f->target_b64, &out->target))
         return refuse_entry(r, name, "the value must be base64");
-    if (out->target.len == 0 || out->target.len > MANIFEST_PATH_MAX ||
-        memchr(out->target.ptr, '\0', out->target.len) != NULL)
+    if (!manifest_is_target(&out->target))
         return refuse_entry(r, name,
                             "the target must have 1 to 4095 bytes and no NUL");
     return true;
@@ -547,8 +546,7 @@ static void reply_missing(struct call *c)
     path = &body->entries[find_entry(body, i)].path;
     reply_problem_with(c, PROBLEM_FILE_MISSING,
                        json_pack("{s:o}", "hash", json_hash(&add->children[i])),
-                       "%.*s", (int)(path->len < 400 ? path->len : 400),
-                       (const char *)path->ptr);
+                       "%s", manifest_show(*path).text);
 }
 
 static json_t *json_own_name(const struct call *c, const struct slice *fallback)

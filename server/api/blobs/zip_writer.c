@@ -6,8 +6,6 @@
 #include <pthread.h>
 #include <sys/stat.h>
 
-#include "base/text.h"
-
 #define LOCAL_HEADER 0x04034b50
 #define DATA_DESCRIPTOR 0x08074b50
 #define CENTRAL_HEADER 0x02014b50
@@ -132,7 +130,7 @@ static void put_common(struct zip_writer *z, struct buf *to, size_t extra_64)
                                                           : VERSION_DEFLATE);
     put_number(z, to, 2,
                (is_deflated(z) ? FLAG_DESCRIPTOR : 0) |
-                   (utf8_is_text(path->ptr, path->len) ? FLAG_UTF8 : 0));
+                   (manifest_is_utf8(path) ? FLAG_UTF8 : 0));
     put_number(z, to, 2, is_deflated(z) ? METHOD_DEFLATE : METHOD_STORE);
     put_number(z, to, 4, dos_time(z->time));
     put_number(z, to, 4, z->crc);

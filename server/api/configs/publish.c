@@ -671,11 +671,8 @@ static bool read_put_params(struct call *c, struct config_revision *out)
 static bool refuse_entry(struct call *c, const struct manifest_entry *e,
                          const char *why)
 {
-    char path[400];
-
-    utf8_copy_text(path, sizeof path, e->path.ptr, e->path.len);
     reply_problem(c, PROBLEM_INVALID_REQUEST, "%s cannot be published: %s",
-                  path, why);
+                  manifest_show(e->path).text, why);
     return false;
 }
 
@@ -690,10 +687,13 @@ static bool is_publishable(struct call *c, const struct tar_list *l)
         return false;
     if (l->skipped_count > 0)
         return refuse_entry(c, &l->skipped[0], l->skipped[0].fault);
-    for (size_t i = 0; i < l->len && !allows_links; i++) {
+    for (size_t i = 0; i < l->len; i++) {
         const struct manifest_entry *e = &l->entries[i];
 
-        if (e->kind == MANIFEST_LINK && manifest_link_fault(e) != NULL)
+        if (manifest_has_control(&e->path))
+            return refuse_entry(c, e, "the path has a control character");
+        if (!allows_links && e->kind == MANIFEST_LINK &&
+            manifest_link_fault(e) != NULL)
             return refuse_entry(c, e, manifest_link_fault(e));
     }
     if (params.is_file && (l->len > 1 || first->kind != MANIFEST_FILE ||

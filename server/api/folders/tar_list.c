@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "base/escape.h"
 #include "blobs/blobs_limits.h"
 #include "formats/file_tree.h"
 
@@ -18,12 +17,8 @@ struct tar_item {
 static enum err refuse_path(const struct slice *path, const char *why,
                             struct errmsg *em)
 {
-    struct slice rest = *path;
-    char shown[120];
-    size_t len = escape_text(ESCAPE_PLAIN, &rest, shown, sizeof shown);
-
-    err_set(em, "the archive's entry \"%.*s%s\" is invalid: %s", (int)len,
-            shown, rest.len > 0 ? "..." : "", why);
+    err_set(em, "the archive's entry \"%s\" is invalid: %s",
+            manifest_show(*path).text, why);
     return ERR_INVALID;
 }
 
@@ -207,6 +202,7 @@ static enum err prepend_name(struct tar_list *l, struct slice name,
     return e;
 }
 
+/* Only entries without content of their own are skipped; check_entries() refuses a bad path. */
 static const char *find_reason_to_skip(const struct manifest_entry *e)
 {
     if (e->fault != NULL)
@@ -217,7 +213,7 @@ static const char *find_reason_to_skip(const struct manifest_entry *e)
         if (tree_is_part((const char *)part.ptr, part.len))
             return "is an incomplete download";
     }
-    return manifest_path_fault(&e->path);
+    return NULL;
 }
 
 /* `tar c photos photos/1.jpg` has the same member twice. */

@@ -47,7 +47,8 @@ ERR_RESULT enum err tar_list_add(struct tar_list *l, const struct tar_member *m,
 
 /* Make the results. If the archive was made of one folder, the paths begin with that folder's
  * own name. The name of the folder "." is `name`; if that is empty, its content is at the top.
- *   ERR_INVALID  members conflict, a hard link has no target, or nothing is left
+ *   ERR_INVALID  members conflict, a path has a fault, a hard link has no target, or nothing
+ *                is left
  *   ERR_TOO_LARGE, ERR_NOMEM */
 ERR_RESULT enum err tar_list_finish(struct tar_list *l, struct slice name,
                                     struct errmsg *em);

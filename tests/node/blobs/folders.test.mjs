@@ -66,7 +66,7 @@ test('folders with standard tools', async (t) => {
       truncateSync(at(name), size);
     }
     linkSync(at('large'), at('hard'));
-    linkSync(at('new\nline'), at('hard-to-skipped'));
+    linkSync(at('new\nline'), at('hard\r'));
     symlinkSync('grüße', at('link'));
     symlinkSync(`/${'far'.repeat(50)}`, at('outside'));
     await sh('mkfifo p/dir/pipe && printf tail >>p/dir/sparse');
@@ -74,7 +74,7 @@ test('folders with standard tools', async (t) => {
     const first = await upload('tar c -C p dir', '?tag=first');
     const hash = await add('p/dir');
     assert.deepEqual([first.hash, first.name, first.skipped.map(({ reason }) => reason)],
-      [hash, 'dir', ['the path has a control character', 'is a pipe']]);
+      [hash, 'dir', ['is a pipe']]);
     assert.equal((await node.api('GET', '/tags/first')).hash, hash);
     for (const command of ['tar czS ./p/dir/', 'tar c --zstd -S --format=pax -C p/dir .',
       'tar c -C p dir dir/large'])
@@ -83,20 +83,17 @@ test('folders with standard tools', async (t) => {
       await add('p/dir', '--times'));
   });
 
-  await t.test('firn get HASH -o writes the hash list, and says how to get the files', async () => {
-    const get = (...args) => node.cli(['get', ...args], { cwd });
-    const { body: { hash } } = await put(tar(member('photos/a', 'photo')));
-    const list = await get(hash, '-o', 'list');
-    assert.equal(list.code, 0, list.err);
-    assert.equal(readFileSync(join(cwd, 'list')).length % 32, 0);
-    const [, short] = list.err.match(/hash list of a folder.*firn get (\w+) -o DIR/s);
-    assert.equal((await get(short, '-o', 'got')).code, 0);
-    assert.equal((await sh('find got -type f -exec cat {} +')).stdout, 'photo');
-
-    const remote = await entry.cli(['get', '-q', hash, '-o', 'remote-list'], { cwd });
-    for (const command of remote.err.match(/hash list of a folder.*: firn (.*) && firn (.*)/).slice(1))
-      assert.equal((await entry.cli(command.split(' '), { cwd })).code, 0);
-    assert.equal((await sh('find DIR -type f -exec cat {} +')).stdout, 'photo');
+  await t.test('a name with control characters is escaped in listings and headers', async () => {
+    const { body: { hash } } = await put(tar(member('trip/a\r\nb/\x1b[2J', 'photo'),
+      member('trip/a\r\nb/link', '', { type: '2', target: '\x1b[2J' })));
+    const { screen } = await node.terminal(['ls', 'trip/a\r\nb']);
+    assert.match(screen, /5 B {2}\\x1B\[2J.*link -> \\x1B\[2J/s);
+    assert.equal(await node.output(['ls', '-q', 'trip']), 'a\\x0D\\x0Ab');
+    const folder = `/api/v1/collections/${hash}/trip/a%0D%0Ab/`;
+    assert.match(String((await node.call('GET', folder)).body), /<title>trip\/a\ufffd\ufffdb<.*href="%1B%5B2J">\ufffd\[2J</s);
+    const { body, headers } = await node.call('GET', `${folder}%1B%5B2J?download`);
+    assert.deepEqual([String(body), headers.get('content-disposition')],
+      ['photo', `attachment; filename="_[2J"; filename*=UTF-8''%1B%5B2J`]);
   });
 
   await t.test('a bad archive is refused, and leaves nothing', async () => {
@@ -113,6 +110,8 @@ test('folders with standard tools', async (t) => {
       [tar(good, member('d/small', 'other')), /"d\/small".*occurs twice/],
       [tar(good, member('l', '', { type: '2', target: '/' }), member('l/x')), /a folder has the same path/],
       [tar(good, member('h', '', { type: '1', target: 'nowhere' })), /hard link/],
+      [tar(good, member('Icon\r')), /"Icon\\x0d".*top-level name has a control character/],
+      [tar(good, member('././@LongLink', `d/${'x'.repeat(256)}`, { type: 'L' }), member('d/x')), /longer than 255 bytes/],
       [good, /truncated/], [good.subarray(0, 200_000), /truncated/],
       [tar(good, Buffer.alloc(512, 'x')), /damaged/],
       [Buffer.concat([tar(good), tar(old)]), /other data follows/],

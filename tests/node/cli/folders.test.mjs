@@ -89,12 +89,14 @@ test('send handles unreadable and excluded entries', async (t) => {
   });
 
   await t.test('what will not arrive is noted, one line each', async (tt) => {
-    const cwd = writeFiles(tempDir(tt), { 'odd/kept': 'text', 'odd/new\nline': 'text' });
-    symlinkSync('../../out', join(cwd, 'odd/up'));
+    const cwd = writeFiles(tempDir(tt), { 'odd/kept': 'text', 'top\nline': 'text' });
+    symlinkSync('../../out', join(cwd, 'odd/u\np'));
+    execFileSync('mkfifo', [join(cwd, 'odd/new\nline')]);
     const errorOf = async (...args) => (await node.cli(args, { cwd })).err;
     const notes = await errorOf('send', 'odd');
     assert.match(notes, /^not sent: odd\/new\\x0aline: /im);
-    assert.match(notes, /^receivers may skip odd\/up: the link points outside/m);
+    assert.match(notes, /^receivers may skip odd\/u\\x0ap: the link points outside/m);
+    await node.fails(['send', '--skip-unreadable', 'odd', 'top\nline'], code.failed, /top\\x0aline .*control character.*nothing was stored/, { cwd });
     assert.match(await errorOf('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
   });
 

@@ -160,14 +160,25 @@ TEST(tree_read, special_files_are_skipped_with_a_note)
     CHECK(mkdir("d", 0755) == 0 && mkfifo("d/pipe", 0644) == 0);
     CHECK(bind(s, (struct sockaddr *)&addr, sizeof addr) == 0);
     close(s);
-    put("d/a\nb", "");
     put("d/.x.firn-part", "half");
     CHECK_STR(list(PATHS("d")), "d755 d 0\n");
     CHECK(strstr(notes, "d/pipe: is a pipe\n") != NULL);
     CHECK(strstr(notes, "d/sock: is a socket\n") != NULL);
-    CHECK(strstr(notes, "control character") != NULL);
     CHECK(strstr(notes, "d/.x.firn-part: ") != NULL);
     CHECK_ERR(read_paths(PATHS("d/pipe"), &l, NULL), ERR_NOT_FOUND);
+}
+
+TEST(tree_read, only_a_top_level_name_must_lack_control_characters)
+{
+    struct errmsg em = {0};
+    struct tree_list l;
+
+    begin();
+    CHECK(mkdir("d", 0755) == 0);
+    put("d/a\nb", "");
+    CHECK(strstr(list(PATHS("d")), "d/a\nb") != NULL);
+    CHECK_ERR(read_paths(PATHS("d", "d/a\nb"), &l, &em), ERR_CONFLICT);
+    CHECK(strstr(em.text, "d/a\\x0ab (a top-level name") != NULL);
 }
 
 /* Root can read everything, so the test switches to another user. */

@@ -11,13 +11,13 @@ static struct slice text(const char *s)
 TEST(manifest, only_paths_that_stay_below_the_folder_have_no_fault)
 {
     static const char *const good[] = {
-        "a",       "a.bin", "dir/b",         "...",    ".a",
-        "a/..b/c", "a\\b",  "\xc3\xa9t\xc3", "caf\xe9"};
-    static const char *const bad[] = {"",          "/",    "/a",    "/etc/x",
-                                      "a/",        "a//b", ".",     "..",
-                                      "a/..",      "../a", "a/./b", "./a",
-                                      "a/../../b", "a\nb", "\x7f",  "\033[2J"};
-    struct slice nul = {(const uint8_t *)"a\0b", 3};
+        "a",    "a.bin",         "dir/b",   "...",      ".a",       "a/..b/c",
+        "a\\b", "\xc3\xa9t\xc3", "caf\xe9", "a/Icon\r", "a/\n/\x7f"};
+    static const char *const bad[] = {
+        "",          "/",    "/a",   "/etc/x",  "a/",    "a//b",
+        ".",         "..",   "a/..", "../a",    "a/./b", "./a",
+        "a/../../b", "a\nb", "\x7f", "\033[2J", "a\t/b"};
+    struct slice nul = {(const uint8_t *)"a/a\0b", 5};
 
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         struct slice s = text(good[i]);
