@@ -1708,9 +1708,10 @@ paths:
         link becomes a file. If the archive contains the folder `.`, then `name` is that folder's
         name. `http.max_upload_bytes` also limits the decompressed archive.
 
-        Devices, pipes and names with control characters are skipped. A path that leaves the
-        folder, two different entries with one path, and a truncated archive are refused. A
-        failed upload leaves no files behind. A node receives at most 16 archives at once.
+        Devices, pipes and incomplete downloads of `firn get` are skipped. A path that leaves the
+        folder or that `CollectionWrite` does not allow, two different entries with one path, and
+        a truncated archive are refused. A failed upload leaves no files behind. A node receives
+        at most 16 archives at once.
       parameters:
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
@@ -1774,8 +1775,10 @@ paths:
       summary: List a collection, or download it as an archive
       description: |
         With `format`, the response is an uncompressed archive of the collection, generated as
-        it is sent. All files must be on this node. Entries with a `fault`, and links that point
-        outside the folder, are omitted. An entry without `mtime` gets the time at which the
+        it is sent. It has every entry, or the status is 409: `blob_partial` if a file is missing
+        or known to be damaged, and `unsafe_entries` as the parameter `unsafe` describes. If the
+        node finds damage during the response, it closes the connection inside an entry, so
+        that the extraction fails. An entry without `mtime` gets the time at which the
         collection was added to this node.
 
         Without `format`, the response lists the files in collection order, then folders and
@@ -1788,6 +1791,7 @@ paths:
         - name: format
           in: query
           schema: {type: string, enum: [tar, zip]}
+        - {$ref: "#/components/parameters/Unsafe"}
         - {$ref: "#/components/parameters/Continued"}
       responses:
         "200":
@@ -2077,6 +2081,7 @@ paths:
         - {name: follow, in: query, description: Passed on to the target., schema: {type: boolean}}
         - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
         - {name: format, in: query, description: Passed on to the target., schema: {type: string}}
+        - {name: unsafe, in: query, description: Passed on to the target., schema: {type: string}}
         - {name: owner, in: query, description: "As in `resolve`. Needs `fetch=peers`.", schema: {type: string}}
       responses:
         "307": {$ref: "#/components/responses/Redirect"}
@@ -3456,6 +3461,7 @@ paths:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
         - {name: format, in: query, schema: {type: string, enum: [tar, zip]}}
+        - {$ref: "#/components/parameters/Unsafe"}
       responses:
         "200":
           description: One page, or the archive.
@@ -3476,6 +3482,7 @@ paths:
             application/zip: {schema: {type: string, format: binary}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -7661,6 +7668,15 @@ components:
       in: query
       description: Query the linked nodes for up to 2 seconds, and add `holders` to each item. `limit` must then be at most 100.
       schema: {type: boolean, default: false}
+    Unsafe:
+      name: unsafe
+      in: query
+      description: |
+        Applies to an archive with entries whose extraction could write outside the folder: entries
+        with a `fault`, links that point outside the folder and, in zip, names such as `c:x` or
+        `..\x`. By default, the status is then 409. `skip` omits those entries. `keep` includes
+        the links, and works only with `format=tar`.
+      schema: {type: string, enum: [skip, keep]}
     Cursor:
       name: cursor
       in: query
@@ -9980,8 +9996,8 @@ components:
           maxLength: 4095
           description: |
             Path relative to the root of the collection, with `/` as the separator. Each
-            component has 1 to 255 bytes and is neither `.` nor `..`; control characters are
-            refused. Files, folders and links have different paths.
+            component has 1 to 255 bytes and is neither `.` nor `..`; the first has no control
+            characters. Files, folders and links have different paths.
         path_b64: {type: string, format: byte, description: "Alternative to `path` for bytes that are not UTF-8, in base64 or base64url."}
         kind:
           type: string
@@ -10029,6 +10045,7 @@ components:
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {$ref: "#/components/schemas/Time"}
+        damaged: {type: boolean, description: "Present and true if the blob is partial because the node has found damage."}
         held:
           type: array
           description: Half-open byte ranges, sorted.

@@ -139,8 +139,9 @@ ROUTE("POST", V1 "/collections", "addCollection", "name name_b64 tag keep",
 ROUTE("PUT", V1 "/collections", "putCollection", "name name_b64 tag keep times",
       BODY_STREAM, SCOPE_BLOBS_WRITE, handle_tar_upload,
       .forwarded = WRITE_ALLOWED)
-ROUTE("GET", V1 "/collections/{hash}", "getCollection", "cursor limit format",
-      BODY_NONE, SCOPE_BLOBS_READ, handle_collection_get)
+ROUTE("GET", V1 "/collections/{hash}", "getCollection",
+      "cursor limit format unsafe", BODY_NONE, SCOPE_BLOBS_READ,
+      handle_collection_get)
 ROUTE("GET", V1 "/collections/{hash}/{+path}", "getCollectionFile",
       "download fetch timeout", BODY_NONE, SCOPE_BLOBS_READ,
       handle_collection_file)
@@ -254,8 +255,9 @@ ROUTE("GET", V1 "/cluster/sites", "listSites", "cursor limit", BODY_NONE,
 ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)
 ROUTE("GET", V1 "/tags/{name}/content", "getTagContent",
-      "download fetch follow timeout format owner", BODY_NONE, SCOPE_BLOBS_READ,
-      handle_tag_content, .node = {NODE_IN_QUERY, NAMES_OF_PEERS, "owner"})
+      "download fetch follow timeout format unsafe owner", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_tag_content,
+      .node = {NODE_IN_QUERY, NAMES_OF_PEERS, "owner"})
 ROUTE("GET", V1 "/tags/{name}/content/{+path}", "getTagFile",
       "download fetch timeout owner", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_content, .node = {NODE_IN_QUERY, NAMES_OF_PEERS, "owner"})
@@ -403,7 +405,7 @@ ROUTE("GET", V1 "/configs/{name}/revisions", "listRevisions", "cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_revisions,
       .rule = RULE_BY_PATH, .shows_fleet = true)
 ROUTE("GET", V1 "/configs/{name}/content", "getRevisionContent",
-      "revision cursor limit format", BODY_NONE, SCOPE_CONFIGS_READ,
+      "revision cursor limit format unsafe", BODY_NONE, SCOPE_CONFIGS_READ,
       handle_config_content, .rule = RULE_BY_PATH)
 ROUTE("GET", V1 "/configs/{name}/upload-base", "getRevisionUploadBase",
       "allocated", BODY_NONE, SCOPE_CONFIGS_PUBLISH, handle_config_base,

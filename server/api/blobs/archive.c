@@ -23,7 +23,7 @@
 
 struct open_file {
     struct open_files_job *owner;
-    struct blob *blob; /* own reference; NULL: omitted or taken */
+    struct blob *blob; /* own reference; NULL: omitted, taken or unreadable */
 };
 
 struct open_files_job {
@@ -32,16 +32,13 @@ struct open_files_job {
     size_t begin, len;            /* entries */
     /* ---- */
     size_t waiting;
-    enum err failed;
     struct open_file at[OPEN_AHEAD];
 };
 
-static void end_of_one(struct open_files_job *open, enum err e)
+static void end_of_one(struct open_files_job *open)
 {
-    if (e != ERR_OK)
-        open->failed = e;
     if (--open->waiting == 0)
-        job_finish(&open->job, open->failed);
+        job_finish(&open->job, ERR_OK);
 }
 
 static void file_got(enum err e, struct blob *b, void *arg)
@@ -49,7 +46,7 @@ static void file_got(enum err e, struct blob *b, void *arg)
     struct open_file *file = arg;
 
     file->blob = b;
-    end_of_one(file->owner, e);
+    end_of_one(file->owner);
 }
 
 static void open_files_run(void *arg)
@@ -65,7 +62,7 @@ static void open_files_run(void *arg)
         store_get(open->job.node->store, &open->view->children[open->begin + i],
                   file_got, &open->at[i]);
     }
-    end_of_one(open, ERR_OK);
+    end_of_one(open);
 }
 
 static void open_files_release(void *arg)
@@ -96,7 +93,7 @@ struct archive_reader {
     struct api *api;
     struct MHD_Connection *conn;
     struct collection_view *view; /* own reference */
-    enum archive_format format;
+    struct archive_options options;
     time_t time;
     struct zip_writer zip;
     /* For tar, like the next two fields; libarchive needs UTF-8. */
@@ -106,12 +103,12 @@ struct archive_reader {
 
     struct buf out;  /* output of the archive writer */
     size_t out_at;   /* bytes of `out` already sent */
+    bool has_failed; /* the response breaks off after `out` */
     bool is_dropped; /* the remaining output is discarded */
 
     enum archive_part part;
     size_t next;                 /* the next entry to check in this part */
     struct open_files_job *open; /* NULL: none */
-    bool is_waiting;             /* suspended until `open` finishes */
     struct blob *blob;           /* the file being written; NULL: none */
     uint64_t at, checked_to;     /* offsets in `blob` */
     uint8_t piece[PIECE_BYTES];
@@ -153,7 +150,7 @@ static bool open_archive(struct archive_reader *r)
 {
     struct archive *a;
 
-    if (r->format == ARCHIVE_ZIP) {
+    if (r->options.format == ARCHIVE_ZIP) {
         zip_init(&r->zip, &r->out);
         return true;
     }
@@ -169,24 +166,37 @@ static bool open_archive(struct archive_reader *r)
 
 /* ---- http: entries --------------------------------------------------------*/
 
-/* Some Windows programs treat "\" as a separator and "c:" as a drive. */
+/* Some Windows programs treat "\" as a separator and "c:" as a drive, and unzip drops control
+ * characters. */
 static bool is_safe_in_zip(const struct slice *path)
 {
     uint8_t text[MANIFEST_PATH_MAX];
-    struct slice as_windows = {text, path->len};
+    struct slice as_read = {text, 0};
 
     for (size_t i = 0; i < path->len; i++)
-        text[i] = path->ptr[i] == '\\' ? '/' : path->ptr[i];
-    return manifest_path_fault(&as_windows) == NULL &&
-           (path->len < 2 || path->ptr[1] != ':');
+        if (!manifest_has_control(&(struct slice){path->ptr + i, 1}))
+            text[as_read.len++] = path->ptr[i] == '\\' ? '/' : path->ptr[i];
+    return manifest_path_fault(&as_read) == NULL &&
+           (as_read.len < 2 || text[1] != ':');
+}
+
+const char *archive_entry_fault(const struct archive_options *o,
+                                const struct manifest_entry *e)
+{
+    if (e->fault != NULL)
+        return e->fault;
+    if (o->format == ARCHIVE_ZIP && !is_safe_in_zip(&e->path))
+        return "some zip programs would read the name as another path";
+    if (e->kind != MANIFEST_LINK ||
+        (o->keeps_links && manifest_is_target(&e->target)))
+        return NULL;
+    return manifest_link_fault(e);
 }
 
 static bool is_left_out(const struct archive_reader *r,
                         const struct manifest_entry *e)
 {
-    return e->fault != NULL ||
-           (r->format == ARCHIVE_ZIP && !is_safe_in_zip(&e->path)) ||
-           (e->kind == MANIFEST_LINK && manifest_link_fault(e) != NULL);
+    return archive_entry_fault(&r->options, e) != NULL;
 }
 
 static void copy_text(const struct slice *from,
@@ -204,7 +214,7 @@ static bool write_header(struct archive_reader *r,
     locale_t before;
     int result;
 
-    if (r->format == ARCHIVE_ZIP)
+    if (r->options.format == ARCHIVE_ZIP)
         return zip_begin(&r->zip, e, size,
                          e->mtime.is_known ? e->mtime.s : r->time) == ERR_OK;
     archive_entry_clear(r->entry);
@@ -228,21 +238,21 @@ static bool write_header(struct archive_reader *r,
 
 static bool write_data(struct archive_reader *r, size_t len)
 {
-    if (r->format == ARCHIVE_ZIP)
+    if (r->options.format == ARCHIVE_ZIP)
         return zip_write(&r->zip, r->piece, len) == ERR_OK;
     return archive_write_data(r->archive, r->piece, len) == (la_ssize_t)len;
 }
 
 static bool finish_entry(struct archive_reader *r)
 {
-    if (r->format == ARCHIVE_ZIP)
+    if (r->options.format == ARCHIVE_ZIP)
         return zip_end(&r->zip) == ERR_OK;
     return archive_write_finish_entry(r->archive) == ARCHIVE_OK;
 }
 
 static bool finish_archive(struct archive_reader *r)
 {
-    if (r->format == ARCHIVE_ZIP)
+    if (r->options.format == ARCHIVE_ZIP)
         return zip_finish(&r->zip) == ERR_OK;
     return archive_write_close(r->archive) == ARCHIVE_OK;
 }
@@ -253,7 +263,7 @@ enum archive_step { STEP_ON, STEP_WAIT, STEP_OVER, STEP_FAILED };
 static void next_part(struct archive_reader *r)
 {
     r->part++;
-    if (r->part == PART_TAR_FOLDERS && r->format == ARCHIVE_ZIP)
+    if (r->part == PART_TAR_FOLDERS && r->options.format == ARCHIVE_ZIP)
         r->part++;
     r->next = r->part == PART_FILES ? 0 : r->view->list.files;
 }
@@ -305,7 +315,6 @@ static enum archive_step open_files(struct archive_reader *r)
     /* Suspend the connection first, because the job may finish immediately. */
     if (!api_suspend(r->api, r->conn))
         return STEP_FAILED;
-    r->is_waiting = true;
     daemon_post(api_daemon(r->api), &open->job);
     return STEP_WAIT;
 }
@@ -321,16 +330,18 @@ static enum archive_step begin_file(struct archive_reader *r)
     const struct manifest_entry *e = &r->view->list.entries[r->next];
     struct open_file *file = &r->open->at[r->next - r->open->begin];
 
-    r->next++;
-    if (is_left_out(r, e))
+    if (is_left_out(r, e)) {
+        r->next++;
         return STEP_ON;
+    }
+    if (r->open->job.err != ERR_OK || file->blob == NULL ||
+        !blob_is_complete(file->blob))
+        return STEP_FAILED;
+    r->next++;
     r->blob = file->blob;
     file->blob = NULL;
     r->at = r->checked_to = 0;
-    if (!blob_is_complete(r->blob) ||
-        !write_header(r, e, blob_size(r->blob, NULL)))
-        return STEP_FAILED;
-    return STEP_ON;
+    return write_header(r, e, blob_size(r->blob, NULL)) ? STEP_ON : STEP_FAILED;
 }
 
 static enum archive_step write_piece(struct archive_reader *r)
@@ -353,17 +364,38 @@ static enum archive_step write_piece(struct archive_reader *r)
     return STEP_ON;
 }
 
+/* The next files are opened before the current one is written, so that a node that stops during
+ * the wait leaves an incomplete entry. */
 static enum archive_step write_files(struct archive_reader *r)
 {
-    if (r->blob != NULL)
-        return write_piece(r);
+    bool has_next = r->next < r->view->list.files;
+
     if (r->open != NULL && r->next == r->open->begin + r->open->len)
         close_files(r);
-    if (r->next == r->view->list.files) {
-        next_part(r);
-        return STEP_ON;
-    }
-    return r->open != NULL ? begin_file(r) : open_files(r);
+    if (r->open == NULL && has_next)
+        return open_files(r);
+    if (r->blob != NULL)
+        return write_piece(r);
+    if (has_next)
+        return begin_file(r);
+    next_part(r);
+    return STEP_ON;
+}
+
+/* After a failure, make the output end inside an entry: announce a byte of the next file, unless
+ * bytes of the current one are outstanding. Only a lack of memory prevents that. */
+static void end_inside_entry(struct archive_reader *r)
+{
+    const struct collection *list = &r->view->list;
+
+    if (r->part != PART_FILES ||
+        (r->blob != NULL &&
+         (r->at < blob_size(r->blob, NULL) || !finish_entry(r))))
+        return;
+    while (r->next < list->files && is_left_out(r, &list->entries[r->next]))
+        r->next++;
+    if (r->next < list->files)
+        (void)write_header(r, &list->entries[r->next], 1);
 }
 
 /* ---- http: the response ---------------------------------------------------*/
@@ -400,35 +432,30 @@ static ssize_t hand_out(struct archive_reader *r, char *out, size_t max)
 static ssize_t on_read_archive(void *cls, uint64_t pos, char *out, size_t max)
 {
     struct archive_reader *r = cls;
-    enum archive_step step = STEP_ON;
 
-    if (r->is_waiting) {
-        r->is_waiting = false;
-        if (r->open->job.err != ERR_OK)
-            step = STEP_FAILED;
-    }
-    while (step == STEP_ON && r->out_at == r->out.len) {
+    while (r->out_at == r->out.len) {
+        enum archive_step step;
+
+        if (r->has_failed)
+            return blob_break_off(r->conn, &r->view->hash,
+                                  "a file of this collection cannot be read");
         r->out_at = r->out.len = 0;
         step = write_more(r);
+        if (step == STEP_WAIT)
+            return 0;
+        if (step == STEP_OVER)
+            return MHD_CONTENT_READER_END_OF_STREAM;
+        r->has_failed = step == STEP_FAILED;
+        if (r->has_failed)
+            end_inside_entry(r);
     }
-    switch (step) {
-    case STEP_ON:
-        return hand_out(r, out, max);
-    case STEP_WAIT:
-        return 0;
-    case STEP_OVER:
-        return MHD_CONTENT_READER_END_OF_STREAM;
-    case STEP_FAILED:
-        break;
-    }
-    return blob_break_off(r->conn, &r->view->hash,
-                          "a file of this collection cannot be read");
+    return hand_out(r, out, max);
 }
 
 struct MHD_Response *archive_response(struct api *api,
                                       struct MHD_Connection *conn,
                                       struct collection_view *v,
-                                      enum archive_format format,
+                                      const struct archive_options *o,
                                       uint64_t wall_ms)
 {
     struct archive_reader *r = calloc(1, sizeof *r);
@@ -439,9 +466,9 @@ struct MHD_Response *archive_response(struct api *api,
     r->api = api;
     r->conn = conn;
     r->view = collection_view_ref(v);
-    r->format = format;
-    r->part = format == ARCHIVE_ZIP ? PART_ZIP_FOLDERS : PART_FILES;
-    r->next = format == ARCHIVE_ZIP ? v->list.files : 0;
+    r->options = *o;
+    r->part = o->format == ARCHIVE_ZIP ? PART_ZIP_FOLDERS : PART_FILES;
+    r->next = o->format == ARCHIVE_ZIP ? v->list.files : 0;
     r->time = (time_t)(wall_ms / 1000);
     buf_init(&r->out, SIZE_MAX);
     if (open_archive(r))

@@ -381,16 +381,44 @@ static void list_entries(struct call *c)
 
 /* ---- one collection as a file ----------------------------------------------*/
 
-static bool read_format(struct call *c, enum archive_format *out)
+/* False: replied. */
+static bool read_archive_options(struct call *c, struct archive_options *out)
 {
     const char *format = uri_param(&c->uri, "format");
+    const char *unsafe = uri_param(&c->uri, "unsafe");
 
-    *out = ARCHIVE_TAR;
-    if (strcmp(format, "zip") == 0)
-        *out = ARCHIVE_ZIP;
-    else if (strcmp(format, "tar") != 0)
-        reply_invalid(c, "?format", "the format must be tar or zip");
-    return c->response == NULL;
+    out->format = strcmp(format, "zip") == 0 ? ARCHIVE_ZIP : ARCHIVE_TAR;
+    out->keeps_links = unsafe != NULL && strcmp(unsafe, "keep") == 0;
+    if (out->format == ARCHIVE_TAR && strcmp(format, "tar") != 0)
+        return refuse_param(c, "format", "the format must be tar or zip");
+    if (unsafe != NULL && strcmp(unsafe, "skip") != 0 &&
+        !(out->keeps_links && out->format == ARCHIVE_TAR))
+        return refuse_param(c, "unsafe",
+                            "the value must be skip or, for tar, keep");
+    return true;
+}
+
+/* Would the archive have every entry, or may it omit some? False: replied. */
+static bool check_omissions(struct call *c, const struct collection *list,
+                            const struct archive_options *o)
+{
+    const struct manifest_entry *first = NULL;
+    char more[48] = "";
+    size_t count = 0;
+
+    if (uri_param(&c->uri, "unsafe") != NULL && !o->keeps_links)
+        return true;
+    for (size_t i = 0; i < list->len; i++)
+        if (archive_entry_fault(o, &list->entries[i]) != NULL && count++ == 0)
+            first = &list->entries[i];
+    if (first == NULL)
+        return true;
+    if (count > 1)
+        snprintf(more, sizeof more, " and %zu more", count - 1);
+    reply_problem(
+        c, PROBLEM_UNSAFE_ENTRIES, "The archive would lack %s (%s)%s.",
+        manifest_show(first->path).text, archive_entry_fault(o, first), more);
+    return false;
 }
 
 /* The name of the one file or folder that holds all entries. The result is empty
@@ -414,19 +442,26 @@ static struct slice find_top_name(const struct collection *list)
 
 static void reply_archive(struct call *c)
 {
+    const struct collection_held_job *held = c->job;
     const struct open_collection *open = c->state;
     const struct store_item *item = &open->item;
     char name[STORE_NAME_MAX + 8], hash[HASH_SHORT_SIZE];
     const char *ending = uri_param(&c->uri, "format");
     struct slice base =
         item->names_len > 0 ? item->names[0] : find_top_name(&open->view->list);
-    enum archive_format format;
+    struct archive_options o;
+    size_t missing = 0;
 
-    if (!read_format(c, &format))
+    if (!read_archive_options(c, &o) ||
+        !check_omissions(c, &open->view->list, &o))
         return;
-    hits_count(c, &open->view->hash, open->is_sized);
-    if (!open->is_sized) {
-        collection_reply_incomplete(c);
+    while (missing < held->len && held->at[missing].is_complete)
+        missing++;
+    hits_count(c, &open->view->hash, missing == held->len);
+    if (missing < held->len) {
+        reply_problem(
+            c, PROBLEM_BLOB_PARTIAL, "%s is missing or damaged on this node",
+            manifest_show(open->view->list.entries[missing].path).text);
         return;
     }
     hash_format_short(&open->view->hash, hash);
@@ -437,19 +472,23 @@ static void reply_archive(struct call *c)
         snprintf(name, sizeof name, "%s.%s", hash, ending);
     reply_unsized(
         c, 200,
-        archive_response(c->api, c->conn, open->view, format, item->added_ms));
+        archive_response(c->api, c->conn, open->view, &o, item->added_ms));
     reply_header(c, "Content-Type",
-                 format == ARCHIVE_TAR ? "application/x-tar"
-                                       : "application/zip");
+                 o.format == ARCHIVE_TAR ? "application/x-tar"
+                                         : "application/zip");
     reply_attachment(c, name);
 }
 
+/* `is_sized` is cached, so an archive looks up the files again: one may have been found damaged. */
 void collection_reply(struct call *c)
 {
-    if (uri_param(&c->uri, "format") != NULL)
-        reply_archive(c);
-    else
+    const struct collection_view *v =
+        ((const struct open_collection *)c->state)->view;
+
+    if (uri_param(&c->uri, "format") == NULL)
         list_entries(c);
+    else if (collection_held_job(c, v->children, v->list.files) != NULL)
+        call_run(c, SUBJECT_NODE, reply_archive);
 }
 
 void handle_collection_get(struct call *c)

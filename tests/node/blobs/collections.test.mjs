@@ -150,9 +150,10 @@ test('invalid names from other programs are flagged but not changed', async () =
   assert.deepEqual(items.map((item) => item.path), names);
   const good = items.filter((item) => !item.fault).map((item) => item.path);
   assert.deepEqual(good, ['a/b', 'ok']);
-  // An archive contains only the valid entries.
-  const { body } = await node.call('GET',
-    `${API}/collections/${sequence.hash}?format=tar`);
+  const archive = `${API}/collections/${sequence.hash}?format=tar`;
+  for (const query of ['', '&unsafe=keep'])
+    assert.match((await refused(409, 'unsafe_entries', 'getCollection', archive + query)).detail, /lack \.\.\/x .* and 4 more/);
+  const { body } = await node.call('GET', `${archive}&unsafe=skip`);
   const inside = execFileSync('tar', ['-tf', '-'], { input: body });
   assert.equal(String(inside), good.join('\n') + '\n');
 });
@@ -203,11 +204,13 @@ test('deleting a collection deletes its files', async () => {
     `${API}/collections/${made.hash}`);
 });
 
-test('a zip file omits names that escape the folder on Windows', { skip: lacking('unzip') }, async () => {
-  const { hash } = await collect(['..\\x', 'a\\..\\..\\x', 'c:x', 'a\\b', 'ok']
+test('a zip file has no names that escape the folder on Windows', { skip: lacking('unzip') }, async () => {
+  const { hash } = await collect(['..\\x', 'a\\..\\..\\x', 'c:x', 'a/.\r./x', 'a\\b', 'ok']
     .map((path) => ({ path, hash: one })));
-  const { body } = await node.call('GET',
-    `${API}/collections/${hash}?format=zip`);
+  const archive = `${API}/collections/${hash}?format=zip`;
+  await refused(409, 'unsafe_entries', 'getCollection', archive);
+  await refused(400, 'invalid_request', 'getCollection', `${archive}&unsafe=keep`);
+  const { body } = await node.call('GET', `${archive}&unsafe=skip`);
   const dir = tempDir(scope);
   writeFileSync(`${dir}/a.zip`, body);
   assert.equal(String(execFileSync('unzip', ['-Z1', `${dir}/a.zip`])),
@@ -288,8 +291,9 @@ test('a collection can be downloaded as tar and as zip', { skip: lacking('unzip'
     ['tar', ['tar', '-xpf']], ['zip', ['unzip', '-q']],
   ]) {
     const dir = tempDir(scope);
-    const { body, headers } = await expect(200, 'getCollection',
-      `${API}/collections/${hash}?format=${format}`);
+    const archive = `${API}/collections/${hash}?format=${format}`;
+    await refused(409, 'unsafe_entries', 'getCollection', archive);
+    const { body, headers } = await expect(200, 'getCollection', `${archive}&unsafe=skip`);
     assert.match(headers.get('content-disposition'),
       new RegExp(`filename="my photos\\.${format}"`));
     writeFileSync(`${dir}/archive`, body);
@@ -311,8 +315,10 @@ test('a collection can be downloaded as tar and as zip', { skip: lacking('unzip'
     assert.ok(names.some((name) => name.equals(Buffer.from([0x62, 0xe9]))),
       `${format}: ${names}`);
   }
+  const { body: whole } = await node.call('GET', `${API}/collections/${hash}?format=tar&unsafe=keep`);
+  assert.match(String(execFileSync('tar', ['-tv'], { input: whole })), /p\/out -> \/etc\/passwd\n.*p\/up -> /);
   const head = await node.call('HEAD',
-    `${API}/collections/${hash}?format=tar`);
+    `${API}/collections/${hash}?format=tar&unsafe=skip`);
   assert.deepEqual([head.status, head.body.length], [200, 0]);
   await refused(400, 'invalid_request', 'getCollection',
     `${API}/collections/${hash}?format=rar`);
