@@ -378,8 +378,8 @@ static enum err start_over(struct download_attempt *r, struct download_state *s)
 }
 
 /* The node aborts a response when it finds damage, and the next request waits for the repair.
- * Returns ERR_AGAIN if that request is to be made, ERR_MISMATCH if the damage remains, and
- * otherwise `e`. */
+ * A request that fetches has already waited. Returns ERR_AGAIN if that request is to be made,
+ * ERR_MISMATCH if the damage remains, and otherwise `e`. */
 static enum err check_damage(struct cli *c, const struct download_attempt *r,
                              struct download_state *s, enum err e)
 {
@@ -390,17 +390,17 @@ static enum err check_damage(struct cli *c, const struct download_attempt *r,
     json_auto_t *status = NULL;
     bool is_partial;
 
-    if (r->d->fetches || (e != ERR_RESET && s->retries == 0))
+    if (e != ERR_RESET && s->retries == 0)
         return e;
     status = thing_hint(c, &t);
-    if (status == NULL)
+    if (status == NULL || (r->d->fetches && !api_flag(status, "damaged")))
         return e;
     is_partial = strcmp(api_str(status, "state"), "partial") == 0;
     if (r->done > s->furthest) {
         s->furthest = r->done;
         s->retries = 0;
     }
-    if (e == ERR_RESET && s->retries++ < RETRIES_MAX)
+    if (e == ERR_RESET && !r->d->fetches && s->retries++ < RETRIES_MAX)
         return ERR_AGAIN;
     if (!is_partial)
         return e;

@@ -338,6 +338,15 @@ static bool plan_content(struct pruner *p, const struct local_folder *folder)
     return is_empty;
 }
 
+/* Has the list only folders at and below the current path, from its entry `at` on? */
+static bool lists_only_folders(const struct pruner *p, size_t at)
+{
+    for (; is_at(p, at) || is_inside(p, at); at++)
+        if (p->sorted[at]->kind != MANIFEST_FOLDER)
+            return false;
+    return true;
+}
+
 /* `at` is the first entry with the current top-level name. If that name is not a folder here, the
  * writer creates the folder or reports the conflict. */
 static void plan_top(struct pruner *p, int root, size_t at)
@@ -345,6 +354,7 @@ static void plan_top(struct pruner *p, int root, size_t at)
     const struct prune_config *config = &p->plan->config;
     struct slice top = current_path(p);
     struct local_folder folder = {.is_top = true, .may_unlock = is_at(p, at)};
+    size_t first = p->plan->len;
     struct stat st;
 
     if (!lists_folder(p, at) || config->protects(config->arg, p->path, true))
@@ -354,6 +364,10 @@ static void plan_top(struct pruner *p, int root, size_t at)
         return;
     p->device = fstat(folder.fd, &st) == 0 ? st.st_dev : 0;
     (void)plan_content(p, &folder);
+    while (first < p->plan->len && p->plan->items[first].is_silent)
+        first++;
+    if (first < p->plan->len && lists_only_folders(p, at))
+        p->plan->emptied = manifest_top(&p->sorted[at]->path);
 }
 
 static void plan_tops(struct pruner *p)

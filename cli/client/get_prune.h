@@ -47,6 +47,8 @@ struct prune_plan {
     size_t pending; /* entries that remain to be deleted; folders count too */
     uint64_t bytes; /* disk space that deleting them frees */
     bool has_blocking;
+    /* A top-level folder that loses entries, and has no file or link in the list; or empty. */
+    struct slice emptied;
     bool *absent; /* per entry of the list: PRUNE_BLOCKING frees its path */
     bool
         flushes; /* for the caller to set: prune_delete() flushes each folder */

@@ -524,19 +524,20 @@ enum err resolve_newest(struct cli *c, const char *word, const char *owner,
     return resolve_word(c, word, true, owner, out, em);
 }
 
-bool resolve_hint_is_folder(struct cli *c, const char *word)
+enum err resolve_is_folder(struct cli *c, const char *word, bool *out,
+                           struct errmsg *em)
 {
     json_auto_t *response = NULL;
+    enum err e = query_resolve(c, word, "peers", "true", &response, em);
     const json_t *v;
-    bool is_folder = false;
     size_t i;
 
-    (void)!query_resolve(c, word, "peers", "true", &response, NULL);
+    *out = false;
     json_array_foreach(json_object_get(response, "matches"), i, v)
     {
-        is_folder |= is_collection(v);
+        *out |= is_collection(v);
     }
-    return is_folder;
+    return e;
 }
 
 enum err resolve_local(struct cli *c, const char *word, struct resolved *out,

@@ -50,8 +50,9 @@ ERR_RESULT enum err resolve_newest(struct cli *c, const char *word,
                                    const char *owner, struct resolved *out,
                                    struct errmsg *em);
 
-/* Does `word` name a collection on this node or on another one? False after an error. */
-bool resolve_hint_is_folder(struct cli *c, const char *word);
+/* Does `word` name a collection on this node or on a member? *out is false after an error. */
+ERR_RESULT enum err resolve_is_folder(struct cli *c, const char *word,
+                                      bool *out, struct errmsg *em);
 
 /* As resolve_hash(), but also sets `is_collection` for a complete hash. The
  * field is false if the node does not know the hash. */

@@ -192,26 +192,8 @@ static void note_unsafe_links(const struct cli *c, const struct tree_list *l)
                                 : NULL;
 
         if (fault != NULL)
-            cli_note(c, "receivers may skip %s: %s", l->sources[i], fault);
-    }
-}
-
-/* The mount point of a missing disk has no files. The content of a folder follows it in the list. */
-static void warn_empty_folders(const struct tree_list *l)
-{
-    for (size_t i = 0, end; i < l->len && l->skipped.len == 0; i = end) {
-        struct slice top = manifest_top(&l->entries[i].path);
-        bool is_empty = true;
-
-        for (end = i; end < l->len &&
-                      slice_equal(manifest_top(&l->entries[end].path), top);
-             end++)
-            is_empty &= l->entries[end].kind == MANIFEST_FOLDER;
-        if (!is_empty)
-            continue;
-        cli_warn("%.*s has no files, so `firn get --delete` will empty "
-                 "each earlier copy.",
-                 (int)top.len, (const char *)top.ptr);
+            cli_note(c, "receivers may skip %s: %s",
+                     manifest_show(slice_of_string(l->sources[i])).text, fault);
     }
 }
 
@@ -318,7 +300,6 @@ enum err collection_add(struct cli *c, const struct opts *o,
     e = tree_read(paths, len, &config, &l, em);
     if (e == ERR_OK) {
         note_unsafe_links(c, &l);
-        warn_empty_folders(&l);
         do
             e = add_list(c, o, &l, &uncarried, out, em);
         while (e != ERR_OK && failover_leave_full(c, em));

@@ -8,6 +8,7 @@
  *   HASH with transfer options, or TICKET
  *       POST /transfers runs first, and the command waits for its end.
  *
+ * The node or a member says whether a HASH is that of a collection.
  * In a pipe and without -o, a HASH is written to standard output. A TICKET
  * without a name is only fetched to the node, and its hash is printed. */
 #include "cli/cmd/get.h"
@@ -410,9 +411,9 @@ void get_report_stopped_read(struct cli *c, const char *hash, struct errmsg *em)
 }
 
 /* Write a blob to a file or, for "-", to standard output. If `is_held` is
- * false, the node fetches the missing parts from connected peers. *size receives the bytes written. */
+ * false, the node fetches the missing parts from connected peers. */
 static enum err get_write(struct cli *c, const char *hash, bool is_held,
-                          const char *to, uint64_t *size, struct errmsg *em)
+                          const char *to, struct errmsg *em)
 {
     struct blob_output out;
     enum err e = output_open(&out, c, hash, to, em);
@@ -426,7 +427,6 @@ static enum err get_write(struct cli *c, const char *hash, bool is_held,
     if (!is_held && atomic_load(&out.done) == 0 &&
         (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
         explain_unfetched(c, hash, e, em);
-    *size = out.size;
     e = output_close(&out, e, em);
     if (!is_held && e == ERR_CANCELLED)
         get_report_stopped_read(c, hash, em);
@@ -566,6 +566,8 @@ enum err get_single(struct cli *c, const struct opts *o,
                              .peers = src->peers,
                              .sender = &src->sender,
                              .keep = "cache",
+                             .has_no_tag =
+                                 src->is_collection && opts_has(o, "keep"),
                              .base = src->base[0] != '\0' ? src->base : NULL,
                              .label = strcmp(to, "-") != 0 ? to : NULL};
     struct space_need need = space_of_blob(src->bytes, 0);
@@ -628,6 +630,12 @@ static void report_fetched(const struct cli *c, const json_t *transfer,
                  t.sources == 1 ? "" : "s", (double)ms / 1000, rate);
 }
 
+/* Only --sequence asks for the hash list of a collection instead of its files. */
+static bool has_files(const struct opts *o, const struct get_source *src)
+{
+    return src->is_collection && !opts_has(o, "sequence");
+}
+
 /* `out` is the open output for `to`, or NULL. */
 static enum err fetch(struct cli *c, const struct opts *o,
                       const struct get_source *src, const char *to,
@@ -635,10 +643,9 @@ static enum err fetch(struct cli *c, const struct opts *o,
                       struct errmsg *em)
 {
     uint64_t began_ms = clock_mono_ms();
-    bool is_folder = src->is_collection && !opts_has(o, "sequence");
     struct fetch_params f = {
         .ticket = src->ticket,
-        .keep = is_folder ? "collection" : NULL,
+        .keep = has_files(o, src) ? "collection" : NULL,
         .hash = src->hash,
         .is_sequence = src->is_collection,
         .peers = src->peers,
@@ -703,43 +710,14 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* For compatibility, a complete hash in a script or with -o names the blob itself, which a user who
- * wanted the folder does not expect. Other nodes are queried only if `size` fits a hash list. */
-static void hint_hash_list(struct cli *c, const char *hash, const char *to,
-                           uint64_t size)
-{
-    enum { LIST_MAX_BYTES = 32 << 20 };
-    const char *output = outfile_names_stdout(to) ? "The output" : to;
-    json_auto_t *v = NULL;
-
-    if (size == 0 || size >= LIST_MAX_BYTES || size % sizeof(struct hash) != 0)
-        return;
-    /* A short hash names a folder of this node. */
-    if (blob_query_status(c, hash, &v, NULL) == ERR_OK &&
-        strcmp(api_str(v, "format"), "hash_seq") == 0)
-        cli_warn("%s contains the hash list of a folder, not its files. "
-                 "To get the files, use the folder's name or a short hash: "
-                 "firn get %.12s -o DIR",
-                 output, hash);
-    else if (resolve_hint_is_folder(c, hash))
-        cli_warn("%s contains the hash list of a folder, not its files. To get "
-                 "the files, use the folder's name, or: "
-                 "firn get %s --keep --sequence --tag NAME && "
-                 "firn get NAME -o DIR",
-                 output, hash);
-}
-
 /* Handle a blob that is already complete on the node. */
 static enum err get_held(struct cli *c, const char *hash, const char *to,
                          struct errmsg *em)
 {
-    uint64_t size = 0;
-    enum err e = to != NULL ? get_write(c, hash, true, to, &size, em) : ERR_OK;
+    enum err e = to != NULL ? get_write(c, hash, true, to, em) : ERR_OK;
 
     if (e == ERR_OK && c->json && (to == NULL || !outfile_names_stdout(to)))
         e = get_print_held(c, hash);
-    else if (e == ERR_OK && to != NULL)
-        hint_hash_list(c, hash, to, size);
     return e;
 }
 
@@ -771,13 +749,9 @@ static enum err get_blob(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     if (!held && src->peers == NULL && can_stream(c, o, to)) {
-        uint64_t size = 0;
-
-        e = get_write(c, src->hash, false, to, &size, em);
-        if (e == ERR_OK) {
+        e = get_write(c, src->hash, false, to, em);
+        if (e == ERR_OK)
             summary_add_read(c, src->hash);
-            hint_hash_list(c, src->hash, to, size);
-        }
         return e;
     }
     /* Setting a tag and fetching the children of a sequence need a transfer,
@@ -880,13 +854,15 @@ static enum err find_image(struct cli *c, const char *word,
 }
 
 /* Replace the message if `word` is a path inside a folder, which `firn ls` accepts. */
-static void explain_path(struct cli *c, const char *word, struct errmsg *em)
+static void hint_at_path(struct cli *c, const char *word, struct errmsg *em)
 {
     size_t len = strcspn(word, "/");
     char *top =
         len > 0 && len < resolve_name_len(word) ? strndup(word, len) : NULL;
+    bool is_folder = false;
 
-    if (top != NULL && resolve_hint_is_folder(c, top))
+    if (top != NULL && resolve_is_folder(c, top, &is_folder, NULL) == ERR_OK &&
+        is_folder)
         err_set(em,
                 "A part of a folder cannot be downloaded by its path. Run "
                 "`firn get %s` for the whole folder.",
@@ -906,7 +882,7 @@ static enum err find_named(struct cli *c, const char *word, const char *owner,
         return find_image(c, word, out, em);
     if (e == ERR_NOT_FOUND) {
         explain_word(c, word, em);
-        explain_path(c, word, em);
+        hint_at_path(c, word, em);
     }
     if (e != ERR_OK)
         return e;
@@ -1040,9 +1016,20 @@ static enum err find_base(struct cli *c, const char *word,
 
 /* ---- the command ---- */
 
-/* Returns whether files are written under their own names. For compatibility, a
- * script that names one blob by hash or ticket gets its bytes or only a
- * transfer. */
+/* Returns the file or folder to write, "-" for standard output, or NULL if the command names none. */
+static const char *choose_output(const struct cli *c, const struct opts *o,
+                                 const struct get_source *src)
+{
+    if (opts_has(o, "output"))
+        return opts_value(o, "output");
+    return src->ticket == NULL && !c->json && !opts_has(o, "detach") &&
+                   !opts_has(o, "keep")
+               ? "-"
+               : NULL;
+}
+
+/* Returns whether files are written under their own names. A script that names
+ * one blob by hash or ticket gets its bytes or only a transfer. */
 static bool wants_files(const struct cli *c, const struct opts *o,
                         const struct get_source *src)
 {
@@ -1053,7 +1040,7 @@ static bool wants_files(const struct cli *c, const struct opts *o,
     if (opts_has(o, "output"))
         return src->is_image ||
                (src->has_label && get_is_folder(opts_value(o, "output"))) ||
-               (src->is_collection && !opts_has(o, "sequence"));
+               has_files(o, src);
     if (src->is_named || src->has_label ||
         (src->is_collection && src->ticket != NULL))
         return true;
@@ -1081,6 +1068,25 @@ static enum err keep_only_file(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* Write the files of a collection to `to`. With --keep, the node first gets all of them. */
+static enum err write_collection(struct cli *c, const struct opts *o,
+                                 const struct get_source *src, const char *to,
+                                 struct errmsg *em)
+{
+    json_auto_t *transfer = NULL;
+    enum err e = opts_has(o, "keep")
+                     ? fetch(c, o, src, NULL, NULL, &transfer, em)
+                     : ERR_OK;
+
+    return e == ERR_OK ? get_files(c, o, src, to, em) : e;
+}
+
+static bool is_bare_hash(const struct get_source *src)
+{
+    return src->ticket == NULL && !src->is_named && !src->is_image &&
+           !src->is_collection;
+}
+
 enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
                  struct errmsg *em)
 {
@@ -1088,15 +1094,17 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
     unsigned timeout_s = 0;
     enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
+    if (e == ERR_OK && to != NULL && opts_has(o, "detach")) {
+        err_set(em,
+                "--detach writes no file, so it cannot be combined with -o");
+        e = ERR_INVALID;
+    }
     if (e == ERR_OK && opts_has(o, "base"))
         e = find_base(c, opts_value(o, "base"), src->base, em);
+    if (e == ERR_OK && is_bare_hash(src) && !wants_files(c, o, src))
+        e = resolve_is_folder(c, src->hash, &src->is_collection, em);
     if (e != ERR_OK)
         return e;
-    if (to != NULL && opts_has(o, "detach"))
-        cli_note(c,
-                 "Warning: with --detach, nothing is written to %s. Run the "
-                 "command again without --detach.",
-                 to);
     if (wants_files(c, o, src)) {
         if (!src->is_named && !src->has_label && !src->is_collection)
             e = find_details(c, src, em);
@@ -1107,10 +1115,9 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
         e = keep_only_file(c, o, src, em);
     if (e != ERR_OK)
         return e;
-    if (to == NULL && src->ticket == NULL && !c->json &&
-        !opts_has(o, "detach") && !opts_has(o, "keep"))
-        to = "-";
-    return get_blob(c, o, src, to, em);
+    to = choose_output(c, o, src);
+    return to != NULL && has_files(o, src) ? write_collection(c, o, src, to, em)
+                                           : get_blob(c, o, src, to, em);
 }
 
 static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
@@ -1150,7 +1157,7 @@ static const struct opt get_options[] = {
      "fetch only what differs from this older version"},
     {"tag", 't', "NAME", OPT_TAGS, "tag the download on the node"},
     {"sequence", 's', NULL, OPT_NOTHING,
-     "treat HASH as a hash list; fetch its entries too"},
+     "get HASH as a hash list, and fetch its entries"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "cancel the transfer after this time"},
     {"priority", 0, "LEVEL", OPT_NOTHING, "low, normal, high or critical"},
@@ -1162,7 +1169,7 @@ static const struct opt get_options[] = {
      "start the transfer, print its id and exit"},
     {"force", 'f', NULL, OPT_NOTHING, "replace files that differ"},
     {"delete", 0, NULL, OPT_NOTHING,
-     "delete what the folder lacks; implies --force"},
+     "replace files, and delete what the folder lacks"},
     {"max-delete", 0, "N", OPT_NOTHING,
      "change nothing if more would be deleted"},
     {"exclude", 0, "PATTERN", OPT_FILES,
@@ -1203,7 +1210,8 @@ const struct cmd get_commands[] = {
          "Everything else inside it is deleted, including files that you have\n"
          "added, but not the paths of --exclude. The deletions follow the\n"
          "download, unless it fits only after them. Nothing beside that\n"
-         "folder is deleted.\n"
+         "folder is deleted. If the sender's folder has no files, the\n"
+         "deletions need --force.\n"
          "\n"
          "A name is found only on this node and in its cluster. From any\n"
          "other node, you can download only what that node has shared.\n"
@@ -1213,10 +1221,11 @@ const struct cmd get_commands[] = {
          "parts. --base names a different older version.\n"
          "\n"
          "When standard output is not a terminal and -o is not given, the\n"
-         "content of a HASH goes to standard output. In the same situation, a\n"
-         "TICKET that contains no file name is only downloaded to the node,\n"
-         "and the hash is printed. The node fetches missing parts of a HASH\n"
-         "from the nodes given with --peer, or from connected nodes.\n"
+         "content of a HASH goes to standard output; a folder needs -o. In\n"
+         "the same situation, a TICKET that contains no file name is only\n"
+         "downloaded to the node, and the hash is printed. The node fetches\n"
+         "missing parts of a HASH from the nodes given with --peer, or from\n"
+         "connected nodes.\n"
          "\n"
          "See also docs/files.md.",
      .options = get_options,

@@ -414,6 +414,29 @@ static enum err read_max_delete(const struct opts *o, unsigned *out,
                : opts_number(o, "max-delete", out, em);
 }
 
+static enum err check_deletions(const struct get_job *g, size_t planned,
+                                unsigned max, struct errmsg *em)
+{
+    if (planned > max) {
+        err_set(em,
+                "the update would delete %zu entr%s, and --max-delete allows "
+                "%u, so nothing was changed\n"
+                "Check the sender's folder. --dry-run lists the entries.",
+                planned, planned == 1 ? "y" : "ies", max);
+        return ERR_CONFLICT;
+    }
+    /* The mount point of a missing disk has no files. */
+    if (g->prune.emptied.len > 0 && !opts_has(g->o, "force")) {
+        err_set(em,
+                "the sender's folder %s has no files, so nothing was changed\n"
+                "Check that the sender's disk is mounted. To empty this copy "
+                "too, add --force.",
+                manifest_show(g->prune.emptied).text);
+        return ERR_CONFLICT;
+    }
+    return ERR_OK;
+}
+
 /* A dry run lists the deletions that exceed the limit too. */
 static enum err plan_deletions(struct get_job *g, const char *target,
                                struct errmsg *em)
@@ -443,22 +466,10 @@ static enum err plan_deletions(struct get_job *g, const char *target,
         e = exclude_check(&g->protection.excludes, em);
     if (e == ERR_OK && planned > 0)
         protection_note_unused(&g->protection, g->c);
-    if (e == ERR_OK && planned > 0 && planned <= max && g->list.files == 0)
-        cli_complain(ERR_OK,
-                     &(struct errmsg){
-                         .text = "warning: the sender's folder has no files. "
-                                 "--max-delete can refuse such an update."});
     if (e == ERR_OK && g->is_dry_run)
         e = prune_delete(&g->prune, PRUNE_ALL);
-    if (e != ERR_OK || planned <= max)
-        return e;
     fflush(stdout);
-    err_set(em,
-            "the update would delete %zu entr%s, and --max-delete allows %u, "
-            "so nothing was changed\n"
-            "Check the sender's folder. --dry-run lists the entries.",
-            planned, planned == 1 ? "y" : "ies", max);
-    return ERR_CONFLICT;
+    return e == ERR_OK ? check_deletions(g, planned, max, em) : e;
 }
 
 /* The new files reach the disk first, so that a power failure leaves the old ones or the new ones. */

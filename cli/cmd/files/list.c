@@ -28,6 +28,7 @@ struct file_listing {
     struct cli *c;
     const struct opts *o;
     bool is_table;
+    json_t *partial; /* see walk_blobs(); its keys are hashes */
     struct buf rows; /* struct file_row */
     uint64_t items, folders;
     uint64_t bytes, allocated;
@@ -384,15 +385,52 @@ static enum err on_file(const json_t *file, void *arg)
     return l->is_table ? add_row(l, file) : print_item(file, l);
 }
 
-static enum err walk_blobs(struct file_listing *l, pages_fn *fn,
-                           struct errmsg *em)
+static enum err note_partial(const json_t *file, void *arg)
 {
-    path_auto_t p = {0};
+    struct file_listing *l = arg;
 
-    path_start(&p, "/api/v1/blobs");
-    path_query(&p, "state", opts_value(l->o, "state"));
-    path_query(&p, "tag", opts_value(l->o, "tag"));
-    return pages_walk(l->c, &p, fn, l, em);
+    return strcmp(api_str(file, "format"), "hash_seq") != 0 ||
+                   json_object_set_new(l->partial, api_str(file, "hash"),
+                                       json_true()) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+static enum err on_blob(const json_t *blob, void *arg)
+{
+    const struct file_listing *l = arg;
+    const char *wanted = opts_value(l->o, "state");
+    json_auto_t *item = json_copy((json_t *)(uintptr_t)blob);
+
+    if (item == NULL ||
+        (json_object_get(l->partial, api_str(blob, "hash")) != NULL &&
+         json_object_set_new(item, "state", json_string("partial")) != 0))
+        return ERR_NOMEM;
+    return wanted == NULL || strcmp(api_str(item, "state"), wanted) == 0
+               ? print_item(item, arg)
+               : ERR_OK;
+}
+
+/* The blob of a folder is its list of files, which is complete even if the files are not. Such a
+ * folder is therefore looked up first, and shown as partial. */
+static enum err walk_blobs(struct file_listing *l, struct errmsg *em)
+{
+    const char *state = opts_value(l->o, "state");
+    json_auto_t *partial = l->partial = json_object();
+    path_auto_t files = {0}, blobs = {0};
+    enum err e = partial != NULL ? ERR_OK : ERR_NOMEM;
+
+    path_start(&files, "/api/v1/files");
+    path_query(&files, "state", "partial");
+    if (e == ERR_OK && (state != NULL || l->c->json || !l->c->quiet))
+        e = pages_walk(l->c, &files, note_partial, l, em);
+    if (json_object_size(partial) > 0 && state != NULL &&
+        strcmp(state, "partial") == 0)
+        state = NULL;
+    path_start(&blobs, "/api/v1/blobs");
+    path_query(&blobs, "state", state);
+    path_query(&blobs, "tag", opts_value(l->o, "tag"));
+    return e == ERR_OK ? pages_walk(l->c, &blobs, on_blob, l, em) : e;
 }
 
 /* The search for a tag also finds names and longer tags. */
@@ -438,7 +476,7 @@ enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
     if (opts_args(o) > 0)
         return folder_list(c, opts_arg(o, 0), em);
     if (!l.is_table && !opts_has(o, "long"))
-        return walk_blobs(&l, print_item, em);
+        return walk_blobs(&l, em);
     buf_init(&l.rows, SIZE_MAX / 2);
     e = walk_files(&l, em);
     if (e == ERR_OK && l.is_table)

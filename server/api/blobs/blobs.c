@@ -151,6 +151,7 @@ struct blob_status_job {
     /* ---- */
     struct store_item item; /* a copy */
     struct ranges held;     /* bytes */
+    bool is_damaged;
 };
 
 struct blob_verify_job {
@@ -254,6 +255,7 @@ static enum err read_handle(struct blob_status_job *status,
     enum err e;
 
     status->item.complete = blob_is_complete(b);
+    status->is_damaged = blob_is_damaged(b);
     status->item.size = blob_size(b, NULL);
     e = held_bytes(b, status->item.size, &status->held);
     for (size_t i = 0; i < status->held.len; i++)
@@ -478,10 +480,11 @@ static void status_answered(struct call *c)
 {
     const struct blob_status_job *status = c->job;
     const struct ranges *held = &status->held;
+    json_t *v = json_put(json_blob(&status->item), "held",
+                         json_list(held->at, held->len, json_range));
 
     reply_json(c, 200,
-               json_put(json_blob(&status->item), "held",
-                        json_list(held->at, held->len, json_range)));
+               status->is_damaged ? json_put(v, "damaged", json_true()) : v);
 }
 
 void handle_blob_status(struct call *c)

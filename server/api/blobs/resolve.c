@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "blobs/blobs_limits.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"
@@ -55,7 +56,8 @@ static bool may_be_hash_list(const struct resolve_job *r)
 
     return !r->wants_newest && r->len == 1 && r->level == STORE_LEVEL_HASH &&
            r->matches[0].is_here && !item->is_sequence &&
-           item->names_len == 0 && item->tags_len == 0 &&
+           item->names_len == 0 && item->tags_len == 0 && item->size > 0 &&
+           item->size <= SEQUENCE_MAX_BYTES &&
            item->size % sizeof item->hash.b == 0;
 }
 

@@ -1,8 +1,10 @@
 // A data directory in which something is missing or wrong.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync }
   from 'node:fs';
+import { get } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -12,6 +14,7 @@ import { pattern } from '../lib/content.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { fileOf, flipBit, hasFile, sql, stateOf } from '../lib/stored.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SIZE = 1_000_003;
@@ -131,6 +134,40 @@ test('verify tells of a file that is gone', async (t) => {
   await node.stopAndRestart();
   assert.equal((await node.cli(['verify', hash])).code,
     code.mismatch);
+});
+
+test('a damaged folder never looks complete', { skip: lacking('sqlite3', 'curl') }, async (t) => {
+  const node = await Firnd.start(t, { args: ['--store.scrub_interval=0s', '--transfers.max_attempts=1'] });
+  const sound = (await node.addBytes(content)).hash;
+  const assertBroken = (input) => assert.match(String(spawnSync('tar', ['-t'], { input }).stderr), /Unexpected EOF/);
+  /** A folder whose last file is damaged, and follows `count` sound ones. */
+  async function addFolder(count) {
+    const { hash } = await node.addBytes(pattern(SIZE + count));
+    const entries = [...Array.from({ length: count }, (_, i) => ({ path: `d/${i}`, hash: sound })), { path: 'd/damaged', hash }];
+    const folder = (await node.api('POST', `/collections?tag=f${count}`, { json: { entries } })).hash;
+    flipBit(fileOf(node, hash), 100);
+    return { hash, folder, path: `/api/v1/collections/${folder}?format=tar` };
+  }
+
+  const { hash, folder, path } = await addFolder(1);
+  assertBroken(spawnSync('curl', ['-fs', '--http1.0', node.url(path)], { maxBuffer: 3 * SIZE }).stdout);
+  await until('the damage is recorded', async () => await stateOf(node, hash) !== 'complete');
+  const { status, body } = await node.call('GET', path);
+  assert.deepEqual([status, body.detail], [409, 'd/damaged is missing or damaged on this node']);
+  assert.match(await node.output(['ls', '--tag', 'f1']), /\tpartial\t/);
+  assert.equal(await node.output(['ls', '-q', '--state', 'partial', '--tag', 'f1']), folder);
+  assert.equal(await node.output(['ls', '-q', '--state', 'complete', '--tag', 'f1']), '');
+  await node.fails(['get', hash, '-o', join(tempDir(t), 'out')], code.mismatch, /copy is damaged/);
+
+  // The sound files fill the socket, so the node finds this damage before it reaches the file.
+  const late = await addFolder(40);
+  const [response] = await once(get(node.url(late.path), { agent: false }), 'response');
+  await node.api('POST', `/blobs/${late.hash}/verify`);
+  const chunks = [];
+  await assert.rejects(async () => {
+    for await (const chunk of response) chunks.push(chunk);
+  });
+  assertBroken(Buffer.concat(chunks));
 });
 
 test('blobs come back when firn.db is lost, deleted ones do not', async (t) => {

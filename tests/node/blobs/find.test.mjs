@@ -181,15 +181,31 @@ test('the list of peers says that a node has stopped, until that node is back', 
   assert.doesNotMatch((await asker.terminal(['peers'], { columns: 200 })).screen, /stopping/);
 });
 
-test('firn get warns each time that a script gets the hash list of a folder', async (t) => {
+test('in a script, the hash of a folder stands for its files', async (t) => {
   const cwd = tempDir(t);
   const { asker, left } = await startMembers(t);
-  const file = await add(left, 'x'.repeat(64), 'name=page.txt');
-  const { hash } = await left.api('POST', '/collections?name=book', { json: { entries: [{ path: 'book/1.txt', hash: file }] } });
-  for (const args of [[], ['-o', 'list'], []]) {
-    assert.match((await asker.succeed(['get', hash, ...args], { cwd })).err, /contains the hash list of a folder/);
-    assert.doesNotMatch((await asker.succeed(['get', file, ...args], { cwd })).err, /hash list/);
-  }
+  const read = (path) => readFileSync(join(cwd, path), 'utf8');
+  const collect = async (path, text) => (await left.api('POST', '/collections?name=book',
+    { json: { entries: [{ path, hash: await add(left, text, 'keep=cache') }, { path: 'book/empty', kind: 'folder' }] } })).hash;
+  const hash = await collect('book/1.txt', 'one');
+  // The node then has the list, but not as a folder.
+  await asker.api('GET', `/blobs/${hash}?fetch=peers`);
+  await asker.fails(['get', hash], code.usage, /-o FOLDER/, { cwd });
+  await asker.succeed(['get', hash, '-o', 'one'], { cwd });
+  assert.equal(read('one/book/1.txt'), 'one');
+  await asker.succeed(['get', hash, '--sequence', '-o', 'list'], { cwd });
+  assert.equal(readFileSync(join(cwd, 'list')).length, 64);
+
+  const kept = await collect('book/2.txt', 'two');
+  await asker.succeed(['get', '--keep', kept]);
+  assert.equal((await asker.api('GET', `/files/${kept}`)).held_bytes, 3);
+
+  writeFileSync(join(cwd, 'page'), 'x'.repeat(64));
+  const sent = JSON.parse(await left.output(['send', '--json', 'page'], { cwd }));
+  await asker.succeed(['get', '--keep', sent.ticket, '-o', 'copy'], { cwd });
+  assert.equal(read('copy'), read('page'));
+  assert.equal((await asker.api('GET', `/files/${sent.hash}`)).cached, false);
+  assert.equal(await asker.output(['get', sent.hash]), read('page'));
 });
 
 test('on a terminal, add and send warn if an older tag hides the new version', async (t) => {

@@ -74,18 +74,19 @@ test('deletions come first only if that makes the update fit', (t) => scoped(asy
   return assert.deepEqual(names(cwd), ['site', 'site/last', 'site/same']);
 }));
 
-test('--max-delete refuses before any change, and send warns about an empty folder', async (t) => {
+test('--max-delete and a folder without files refuse before any change', async (t) => {
   const [from, cwd] = [tempDir(t), writeFiles(tempDir(t), { 'site/a': '1', 'site/d/b': '2' })];
   mkdirSync(join(from, 'site'), 0o700);
-  const { out, err } = await a.succeed(['send', '-q', 'site'], { cwd: from });
-  assert.match(err, /warning: site has no files/);
+  const { out } = await a.succeed(['send', '-q', 'site', 'other'], { cwd: writeFiles(from, { other: '' }) });
   const before = describe(cwd);
+  await b.fails(['get', '--delete', '--max-delete', '3', out.trim()], code.failed, /folder site has no files.*--force/s, { cwd });
   for (const limit of ['0', '2'])
     await b.fails(['get', '--delete', '--max-delete', limit, out.trim()], code.failed, /would delete 3 entries/, { cwd });
   await b.fails(['get', '--max-delete', '5', out.trim()], code.usage, /needs --delete/, { cwd });
   assert.deepEqual(describe(cwd), before);
-  await b.succeed(['get', '--delete', '--max-delete', '3', out.trim()], { cwd });
-  assert.deepEqual(names(cwd), ['site']);
+  await b.succeed(['get', '--delete', '--force', '--max-delete', '3', out.trim()], { cwd });
+  assert.deepEqual(names(cwd), ['other', 'site']);
+  await b.succeed(['get', '--delete', out.trim()], { cwd });
 });
 
 test('the command that send prints protects the excluded paths', async (t) => {
@@ -221,7 +222,7 @@ test(`after each of 200 changes, the mirror equals that of rsync (SEED=${seed})`
 
       const sending = a.output(['send', '-q', '--times', source, ...isSentWhole ? [] : excludes]);
       const rsync = spawnSync('rsync', ['-a', '--delete-after', ...excludes, `${source}/`, theirs]);
-      const get = ['get', '--delete', ...excludes, await sending, '-o', dirname(ours)];
+      const get = ['get', '--delete', '--force', ...excludes, await sending, '-o', dirname(ours)];
       if (killMs) {
         const child = b.spawn(get);
         await Promise.race([sleep(killMs), child.done]);
@@ -238,3 +239,81 @@ test(`after each of 200 changes, the mirror equals that of rsync (SEED=${seed})`
     }
     assert.ok(interruptions > 0);
   });
+
+/** A path as the file system has it. `path` has one character for each byte. */
+const bytes = (path) => Buffer.from(path, 'latin1');
+
+/** Like describe(), for any bytes in names, and without times. */
+function describeBytes(dir, prefix = '', found = {}) {
+  for (const name of readdirSync(bytes(dir + prefix), 'latin1')) {
+    const path = `${prefix}/${name}`;
+    const at = bytes(dir + path);
+    const stat = lstatSync(at);
+    found[path] = [stat.mode, stat.isSymbolicLink() ? readlinkSync(at, 'latin1') : stat.isFile() && readFileSync(at, 'latin1')];
+    if (stat.isDirectory()) describeBytes(dir, path, found);
+  }
+  return found;
+}
+
+/** Fills the folder `top` with arbitrary names, links and modes. */
+function growTree(top, next, hasUnsafeLink) {
+  const below = (n) => Math.floor(next() * n);
+  const pick = (list) => list[below(list.length)];
+  const anyByte = () => String.fromCharCode(1 + below(255)).replace('/', '.');
+  const piece = () => (below(2) ? anyByte() : pick(['\r', '\n', '\t', '\x1b[2J', ' ', '-', '%41', '*', 'c:', 'a\\b', '..', '\xc3\xa9', '\xe2\x80\xae']));
+  const name = (i) => `${Array.from({ length: pick([1, 2, 5, 120, 250]) }, piece).join('')}`.slice(0, 253) + i;
+  const folders = [top];
+  for (let i = 0; i < 25; i++) {
+    const parent = pick(folders.filter((path) => path.length < 2000));
+    const path = `${parent}/${name(i)}`;
+    const kind = pick(['file', 'file', 'folder', 'link']);
+    if (kind === 'link') {
+      symlinkSync(bytes(`${pick(['', './', parent === top ? '' : '../'])}${name(i)}`), bytes(path));
+      continue;
+    }
+    if (kind === 'file') writeFileSync(bytes(path), bytes(Array.from({ length: pick([0, 1, 512, 3000]) }, anyByte).join('')));
+    else mkdirSync(bytes(folders[folders.push(path) - 1]));
+    chmodSync(bytes(path), below(0o1000) | (kind === 'file' ? 0o400 : 0o700));
+  }
+  if (hasUnsafeLink) symlinkSync(pick(['/usr/bin/env', '../../up', 'a/../b']), `${top}/unsafe`);
+}
+
+test(`arbitrary trees arrive unchanged by get, tar and zip, or not at all (SEED=${seed})`, { skip: lacking('unzip') }, async (t) => {
+  const TREES = 12;
+  const next = random(seed);
+  const successes = {};
+  for (let i = 0; i < TREES; i++) {
+    const from = tempDir(t);
+    const hasUnsafeLink = i % 6 === 5;
+    mkdirSync(`${from}/tree`);
+    chmodSync(`${from}/tree`, 0o750);
+    growTree(`${from}/tree`, next, hasUnsafeLink);
+    const hash = await a.output(['add', '-q', 'tree'], { cwd: from });
+    const upload = execFileSync('tar', ['-c', `--format=${i % 2 ? 'pax' : 'gnu'}`, 'tree'], { cwd: from, stdio: 'pipe' });
+    assert.equal((await a.api('PUT', '/collections', { body: upload })).hash, hash, `tree ${i}`);
+
+    const extract = (query, command) => async (cwd) => {
+      const { status, body } = await a.call('GET', `/api/v1/collections/${hash}?${query}`);
+      if (status !== 200) return assert.equal(body.code, 'unsafe_entries') ?? false;
+      const archive = join(tempDir(t), 'archive');
+      writeFileSync(archive, body);
+      execFileSync('sh', ['-c', `umask 022 && ${command} "$0"`, archive], { cwd, stdio: 'pipe', env: { PATH: process.env.PATH, LC_ALL: 'C.UTF-8' } });
+      return true;
+    };
+    for (const [way, receive] of Object.entries({
+      get: async (cwd) => (await b.cli(['get', hash, '-o', '.'], { cwd })).code === code.ok,
+      tar: extract('format=tar', 'tar -xpf'),
+      'tar with all links': extract('format=tar&unsafe=keep', 'tar -xpf'),
+      zip: extract('format=zip', 'unzip -q -^ -V'),
+    })) {
+      const to = tempDir(t);
+      const hasArrived = await receive(to);
+      if (hasArrived) assert.deepEqual(describeBytes(to), describeBytes(from), `tree ${i} by ${way}`);
+      successes[way] = (successes[way] ?? 0) + hasArrived;
+    }
+  }
+  // Some names are unsafe only in zip.
+  const { zip, ...others } = successes;
+  assert.deepEqual(others, { get: TREES - 2, tar: TREES - 2, 'tar with all links': TREES });
+  assert.ok(zip > TREES / 2, `${zip} zip files`);
+});

@@ -216,10 +216,10 @@ describe('block devices', { skip: skip || lacking('qemu-img', 'qemu-io', 'mkfs.e
     await assertRefused(device, get('raw', device.path, '-f'), new RegExp(`in use by ${upper}`));
   });
 
-  withDevices('--detach writes nothing, and --keep writes the device', async (s) => {
+  withDevices('--detach is refused, and --keep writes the device', async (s) => {
     const device = newDevice(s);
     const untouched = device.stored();
-    assert.match((await atlas.succeed(get('raw', device.path, '--detach', '-f'))).err, /nothing is written/);
+    await atlas.fails(get('raw', device.path, '--detach', '-f'), code.usage, /--detach writes no file/);
     assert.ok(device.stored().equals(untouched));
     await atlas.succeed(get('raw', device.path, '--keep', '-f'));
     assert.ok(device.stored().equals(disk));
