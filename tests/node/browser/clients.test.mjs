@@ -195,14 +195,13 @@ test('files and folders cross the clients', { skip: missing || lacking('unzip') 
     }
   });
 
-  await t.test('an entry that cannot be stored does not stop the upload of its folder', async (tt) => {
+  await t.test('a folder keeps a name with a control character', async (tt) => {
     const item = makeItem(tt, 'from a Mac', true);
     const dir = tempDir(tt);
-    const expected = filesIn(item.dir);
     writeFileSync(join(item.dir, item.name, 'Icon\r'), '');
+    const expected = filesIn(item.dir);
     await fetchers.client(to, await adders.page(from, item), dir);
     assert.deepEqual(filesIn(dir), expected);
-    await from.page.getByText(/Skipped.*Icon/s).waitFor();
   });
 
   assertCalm(from.page);

@@ -1,6 +1,6 @@
 // Folders on the page Files: one row each, browsing, unusual names; and unfinished uploads.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -90,5 +90,28 @@ test('folders on the page', { skip: missing }, async (t) => {
     assert.deepEqual((await node.api('GET', `/collections/${hash}`)).items.map(({ path }) => path),
       ['odd/\\c', 'odd/a\\b.txt']);
     assertCalm(page);
+  });
+
+  await t.test('an unreadable file fails the upload of its folder', async () => {
+    await page.evaluate(() => {
+      const entry = (name, more) => ({ name, fullPath: `/${name}`, ...more });
+      const inside = [[entry('locked/key', { isFile: true, file: (_, fail) => fail(new Error('denied')) }),
+        entry('locked/open', { isFile: true, file: (done) => done(new File(['text'], 'open')) })], []];
+      const folder = entry('locked', { isDirectory: true, createReader: () => ({ readEntries: (done) => done(inside.shift()) }) });
+      const dataTransfer = { types: ['Files'], files: [], items: [{ webkitGetAsEntry: () => folder }] };
+      document.querySelector('main').dispatchEvent(Object.assign(new Event('drop', { bubbles: true }), { dataTransfer }));
+    });
+    await page.locator('.upload[data-state=failed]', { hasText: /key cannot be read/ }).waitFor();
+    assert.deepEqual((await node.api('GET', '/files?name=locked')).items, []);
+  });
+
+  await t.test('the download of a folder asks before it omits a link', async () => {
+    const source = makeFolder(t, 'venv', ['main.py']);
+    symlinkSync('/usr/bin/python3', join(source, 'python'));
+    await page.goto(node.url(`/#/files/${await node.output(['add', '-q', source])}`));
+    await page.getByRole('link', { name: 'Download', exact: true }).click();
+    await page.getByText(/would lack venv\/python/).waitFor();
+    const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download the rest' }).click()]);
+    assert.match(readFileSync(await file.path(), 'latin1'), /^PK.*venv\/main\.py/s);
   });
 });

@@ -155,7 +155,7 @@ declare namespace Rest {
   type CollectionWrite = { "path"?: string; "path_b64"?: string; "kind"?: "file" | "folder" | "link" | "skipped"; "hash"?: Hash; "mode"?: EntryMode; "mtime"?: Moment; "target"?: string; "target_b64"?: string };
   type CollectionEntry = { "path"?: string; "path_b64"?: string; "kind": EntryKind; "mode"?: EntryMode; "mtime"?: string; "hash"?: Hash; "size"?: number | null; "space_needed"?: number | null; "held"?: boolean; "target"?: string; "target_b64"?: string; "fault"?: string };
   type FileNames = (string)[];
-  type BlobStatus = { "hash": Hash; "format": Format; "size": number | null; "state": BlobState; "held_bytes": Bytes; "allocated_bytes"?: Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time; "held": ({ "begin": Bytes; "end": Bytes })[] };
+  type BlobStatus = { "hash": Hash; "format": Format; "size": number | null; "state": BlobState; "held_bytes": Bytes; "allocated_bytes"?: Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time; "damaged"?: boolean; "held": ({ "begin": Bytes; "end": Bytes })[] };
   type Verified = { "hash": Hash; "ok": boolean; "checked_bytes": Bytes; "bad_bytes": Bytes; "missing_bytes"?: Bytes };
   type Format = "raw" | "hash_seq";
   type ImageWord = string;

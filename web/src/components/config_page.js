@@ -8,10 +8,11 @@ import { call, callAll, once } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
 import { useHint, useLoad } from '../state/loading.js';
-import { go, hrefOf, route, say } from '../state/page.js';
+import { complain, go, hrefOf, route, say } from '../state/page.js';
 import { withTargets } from '../state/rollouts.js';
 import { ConfigDiff } from './config_diff.js';
 import { ask, Badge, Button, Command, confirmLoss, Field, withCode } from './controls.js';
+import { downloadArchive } from './files/file_download.js';
 import { NodeLink, nodeNameOf, useFew, When } from './lists.js';
 import { Card, Empty, Page, Pending, Table, Tabs, useFocusAfterLink } from './page.js';
 import { RolloutCard } from './rollouts.js';
@@ -33,6 +34,17 @@ export function progressBadge(counts) {
 
 /** @param {Rest.Revision} it */
 export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)}`;
+
+/** @param {{ name: string, of: Rest.Revision }} props */
+function ArchiveLink({ name, of }) {
+  const [href, file] = [routes.configContent(name, { revision: of.revision, format: 'tar' }), `${name}-${of.revision}.tar`];
+  /** @param {Event} event */
+  const download = (event) => {
+    event.preventDefault();
+    downloadArchive(href, file).catch((error) => complain(error, 'Downloading'));
+  };
+  return html`<a download=${file} title="Download as a tar archive" href=${href} onClick=${download}>${contentText(of)}</a>`;
+}
 
 /** @param {Rest.Revision} it */
 export const signerLine = (it) => it.signatures && html`<span class="sub muted">signed by ${signersText(it.signatures)}</span>`;
@@ -161,8 +173,7 @@ function Revisions({ name, revisions }) {
     { title: 'Outcome', cell: (it) => (it.outcome ? html`<${Badge} tone=${outcomeTones[it.outcome]}>${it.outcome}<//>` : '–') },
     { title: 'Message', className: 'wrap', cell: (it) => [it.rollback_of && `Rollback to ${it.rollback_of}`,
       visible(it.message)].filter(Boolean).join(': ') || '–' },
-    { title: 'Content', cell: (it) => html`<a download=${`${name}-${it.revision}.tar`} title="Download as a tar archive"
-      href=${routes.configContent(name, { revision: it.revision, format: 'tar' })}>${contentText(it)}</a>` },
+    { title: 'Content', cell: (it) => html`<${ArchiveLink} name=${name} of=${it} />` },
     { title: 'Publisher', cell: (it) => html`${it.by && `${visible(it.by)} on `}${nodeNameOf(it)}${signerLine(it)}` },
     { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
     { cell: (it) => html`${it !== newest && html`<${Button} kind="small" scope=${scope}

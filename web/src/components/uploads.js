@@ -120,8 +120,7 @@ const UploadRow = ({ u }) => html`
       <${Bar} percent=${isSettling(u) ? null : percent(u.done, u.size)}
         label=${`Upload of ${visible(u.name)}`} />`}
     ${u.skipped.length > 0 && html`
-      <p class="transfer-error">Skipped (unreadable, an incomplete download, or an invalid
-        name): ${u.skipped.slice(0, 3).map(visible).join(', ')}${
+      <p class="transfer-error">Skipped incomplete downloads: ${u.skipped.slice(0, 3).map(visible).join(', ')}${
           u.skipped.length > 3 && ` and ${u.skipped.length - 3} more`}</p>`}
     ${u.problem && u.state === 'failed' && html`
       <div class="transfer-error">${visible(u.problem.message)}<${Advice} of=${u.problem} /></div>`}

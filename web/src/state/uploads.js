@@ -22,7 +22,8 @@ import { edit } from './lists.js';
  * @property {boolean} isFolder
  * @property {UploadFile[]} files none once they are stored
  * @property {string[]} emptyFolders
- * @property {string[]} skipped paths that cannot be read or stored; the rest is uploaded
+ * @property {string[]} unreadable paths that could not be listed, which fail the upload
+ * @property {string[]} skipped incomplete downloads; the rest is uploaded
  * @property {number} count of the files
  * @property {number} size of all files together
  * @property {'waiting' | 'running' | 'done' | 'failed' | 'cancelled'} state
@@ -46,9 +47,9 @@ function changeUpload(id, values) {
 }
 
 /** @type {(name: string, isFolder: boolean, files: UploadFile[], emptyFolders?: string[],
- *   skipped?: string[]) => Upload} */
-const newUpload = (name, isFolder, files, emptyFolders = [], skipped = []) => ({
-  id: nextId++, name, isFolder, files, emptyFolders, skipped, count: files.length,
+ *   unreadable?: string[]) => Upload} */
+const newUpload = (name, isFolder, files, emptyFolders = [], unreadable = []) => ({
+  id: nextId++, name, isFolder, files, emptyFolders, unreadable, skipped: [], count: files.length,
   size: files.reduce((sum, { file }) => sum + file.size, 0),
   state: 'waiting', done: 0, abort: null, problem: null, result: null,
 });
@@ -98,8 +99,8 @@ async function readFolder(entry) {
 }
 
 /** @type {(entry: FileSystemEntry, files: UploadFile[], empty: string[],
- *   skipped: string[]) => Promise<void>} */
-async function readEntry(entry, files, empty, skipped) {
+ *   unreadable: string[]) => Promise<void>} */
+async function readEntry(entry, files, empty, unreadable) {
   const path = entry.fullPath.replace(/^\//, '');
   if (entry.isFile) {
     /** @type {File} */
@@ -111,8 +112,8 @@ async function readEntry(entry, files, empty, skipped) {
   const inside = await readFolder(/** @type {FileSystemDirectoryEntry} */ (entry));
   if (!inside.length) empty.push(path);
   for (const one of inside) {
-    // eslint-disable-next-line no-restricted-syntax -- not a request, and the upload lists what it has skipped
-    await readEntry(one, files, empty, skipped).catch(() => skipped.push(`${path}/${one.name}`));
+    // eslint-disable-next-line no-restricted-syntax -- not a request, and the upload then fails
+    await readEntry(one, files, empty, unreadable).catch(() => unreadable.push(`${path}/${one.name}`));
   }
 }
 
@@ -132,9 +133,9 @@ export async function addDropped(dropped) {
     /** @type {string[]} */
     const empty = [];
     /** @type {string[]} */
-    const skipped = [];
-    await readEntry(folder, files, empty, skipped);
-    add([newUpload(folder.name, true, files, empty, skipped)]);
+    const unreadable = [];
+    await readEntry(folder, files, empty, unreadable);
+    add([newUpload(folder.name, true, files, empty, unreadable)]);
   }
 }
 
@@ -154,13 +155,12 @@ function byPath(a, b) {
   return x < y ? -1 : x > y ? 1 : 0;
 }
 
-/**
- * As in `firn add`. The node refuses control characters, and `firn get` does not write an entry
- * that is named like its own incomplete downloads.
- * @type {(name: string) => boolean}
- */
-const isValidName = (name) => !/^\.{0,2}$|^(?=\.).+\.firn-part$/s.test(name) &&
-  [...name].every((c) => c >= ' ' && c !== '\x7f');
+/** As `firn add` does, an upload skips the incomplete downloads of `firn get`. @type {(name: string) => boolean} */
+const isPart = (name) => /^(?=\.).+\.firn-part$/s.test(name);
+
+/** @param {string} path */
+const cannotRead = (path) => asProblem({ message: `${path} cannot be read, so the folder was not stored.`,
+  hint: 'Correct its permissions, or move it out of the folder, and add the folder again.' });
 
 // The limits of POST /blob-batch are higher, except for the size of one file.
 const batchMax = { fileBytes: 256 << 10, bytes: 2 << 20, files: 200 };
@@ -192,9 +192,9 @@ const batchBody = (files) => new Blob(files.flatMap(({ file }) => {
 function sendFolder(u, onProgress) {
   /** @type {{ path: string, hash?: string, kind?: string }[]} */
   const entries = [];
-  const skipped = new Set(u.skipped);
+  const skipped = new Set();
   /** @param {string} path */
-  const isStorable = (path) => path.split('/').every(isValidName) || !skipped.add(path);
+  const isStorable = (path) => !path.split('/').some(isPart) || !skipped.add(path);
   for (const path of u.emptyFolders.filter(isStorable)) entries.push({ path, kind: 'folder' });
   /** @type {Set<() => void>} */
   const running = new Set();
@@ -240,19 +240,13 @@ function sendFolder(u, onProgress) {
       running.delete(one.abort);
     }
   }
-  /** @type {(path: string, hash: string | undefined) => void} */
-  function addEntry(path, hash) {
-    entries.push({ path, hash });
-    skipped.delete(path); // of an earlier attempt
-  }
   /** @param {UploadFile} one */
   async function sendSingle({ path, file }) {
     try {
-      const query = { name: file.name, keep: 'cache' };
-      addEntry(path, (await send((count) => uploadFile(query, file, count), file.size)).hash);
+      const query = { name: file.name.replace(/\p{Cc}/gu, '_'), keep: 'cache' };
+      entries.push({ path, hash: (await send((count) => uploadFile(query, file, count), file.size)).hash });
     } catch (error) {
-      if (asProblem(error).code !== 'unreadable') throw error;
-      skipped.add(path);
+      throw asProblem(error).code === 'unreadable' ? cannotRead(path) : error;
     }
   }
   /** @param {UploadFile[]} files */
@@ -261,7 +255,7 @@ function sendFolder(u, onProgress) {
       const { hashes } = await send(
         (count) => upload(routes.blobBatch({ keep: 'cache' }), batchBody(files), count),
         files.reduce((sum, { file }) => sum + file.size, 0));
-      files.forEach(({ path }, i) => addEntry(path, hashes?.[i]));
+      files.forEach(({ path }, i) => entries.push({ path, hash: hashes?.[i] }));
     } catch (error) {
       if (isAborted) throw error;
       singles.push(...files);
@@ -277,6 +271,7 @@ function sendFolder(u, onProgress) {
     }
   }
   async function sendAll() {
+    if (u.unreadable.length) throw cannotRead(u.unreadable[0]);
     try {
       await Promise.all(Array.from({ length: filesAtOnce }, sendSome));
     } catch (error) {

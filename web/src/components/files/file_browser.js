@@ -59,7 +59,7 @@ function Level({ file, place }) {
     { cell: (it) => it.kind === 'file' && html`
       <${Button} kind="bare" icon="download" aria-label=${`Download ${nameOf(it)}`} title="Download"
         why=${it.held ? '' : 'This file has not arrived on this node.'} download=${it.name}
-        href=${routes.blob(it.hash ?? '', { download: it.name })} />` },
+        href=${routes.blob(it.hash ?? '', { download: it.name.replace(/\p{Cc}/gu, '_') })} />` },
   ];
   return html`
     <${Card} className="entries" actions=${html`

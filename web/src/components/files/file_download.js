@@ -1,7 +1,10 @@
 // Downloads of a file, of a folder as an archive, and of a selection as one archive.
+import { html } from 'htm/preact';
+import { visible } from '../../lib/format.js';
 import { ownName, titleOf } from '../../lib/names.js';
-import { call } from '../../api/client.js';
+import { asProblem, call, hint, send } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
+import { ask } from '../controls.js';
 
 /** The name may be a tag, which can contain slashes. @param {Rest.File} file */
 export function downloadName({ hash, name, kind }) {
@@ -21,8 +24,28 @@ export const whyIncomplete = (file) => (file.state === 'complete' ? ''
 /** @type {(href: string, download: string) => void} */
 const save = (href, download) => Object.assign(document.createElement('a'), { href, download }).click();
 
+/** @param {string} why */
+const askToSkip = (why) => ask({
+  title: 'Download an incomplete archive?', confirm: 'Download the rest', body: html`<div class="wrap">${visible(why)}</div>`,
+});
+
+/**
+ * A browser does not show why a download failed, so the node is asked first. Only a GET has the reason.
+ * @type {(path: string, name: string) => Promise<void>}
+ */
+export async function downloadArchive(path, name) {
+  try {
+    if (!await hint(send('HEAD', path))) await (await send('GET', path)).body?.cancel();
+    save(path, name);
+  } catch (error) {
+    const { code, message } = asProblem(error);
+    if (code !== 'unsafe_entries') throw error;
+    if (await askToSkip(message)) save(`${path}&unsafe=skip`, name);
+  }
+}
+
 /** @param {Rest.File} file */
-export const downloadFile = (file) => save(downloadPath(file), downloadName(file));
+export const downloadFile = (file) => (file.content ? save : downloadArchive)(downloadPath(file), downloadName(file));
 
 /**
  * The file name without control characters and slashes, for use in a tag or a path.
@@ -38,20 +61,21 @@ export const bytesOf = (base64) => atob(base64.replaceAll('-', '+').replaceAll('
 export const pathOf = ({ path, path_b64: encoded = '' }) => path ?? new TextDecoder().decode(
   Uint8Array.from(bytesOf(encoded), (c) => c.charCodeAt(0)));
 
+/** As bytesOf(), of a string's UTF-8. @type {(text: string) => string} */
+const utf8Of = (text) => String.fromCharCode(...new TextEncoder().encode(text));
+
 /**
- * The entries that a file or folder contributes to an archive.
- * @type {(file: Rest.File) => Promise<(Rest.CollectionWrite & { path: string })[]>}
+ * The entries that a file or folder contributes to an archive. Each path has one character for each byte.
+ * @type {(file: Rest.File) => Promise<(Rest.CollectionWrite & { path: string, fault?: string })[]>}
  */
 async function entriesOf(file) {
-  if (file.format === 'raw') return [{ path: plainName(file), hash: file.hash }];
+  if (file.format === 'raw') return [{ path: utf8Of(plainName(file)), hash: file.hash }];
   const entries = [];
   for (let cursor = /** @type {string | null} */ (''); cursor != null;) {
     /** @type {{ items: Rest.CollectionEntry[], next: string | null }} */
     const page = await call('GET', routes.collection(file.hash, { limit: 1000, cursor }));
-    for (const entry of page.items) {
-      const { kind, hash, mode, mtime, target, target_b64 } = entry;
-      if (!entry.fault) entries.push({ path: pathOf(entry), kind, hash, mode, mtime, target, target_b64 });
-    }
+    for (const { path, path_b64: encoded = '', kind, hash, mode, mtime, target, target_b64, fault } of page.items)
+      entries.push({ path: path == null ? bytesOf(encoded) : utf8Of(path), kind, hash, mode, mtime, target, target_b64, fault });
     cursor = page.next;
   }
   return entries;
@@ -76,12 +100,15 @@ export async function downloadFiles(files) {
   const entries = [];
   for (const file of files) {
     const tops = new Map();
-    for (const entry of await entriesOf(file)) {
-      const [top, ...rest] = entry.path.split('/');
+    const all = await entriesOf(file);
+    const fault = all.find((it) => it.fault)?.fault;
+    if (fault && !await askToSkip(`${titleOf(file)} has invalid entries: ${fault}.`)) return;
+    for (const { path, ...entry } of all.filter((it) => !it.fault)) {
+      const [top, ...rest] = path.split('/');
       if (!tops.has(top)) tops.set(top, takeName(top, taken));
-      entries.push({ ...entry, path: ['files', tops.get(top), ...rest].join('/') });
+      entries.push({ ...entry, path_b64: btoa(['files', tops.get(top), ...rest].join('/')) });
     }
   }
   const { hash } = await call('POST', routes.collections({ keep: 'cache' }), { entries });
-  save(routes.collection(hash, { format: 'zip' }), 'files.zip');
+  await downloadArchive(routes.collection(hash, { format: 'zip' }), 'files.zip');
 }

@@ -13,7 +13,7 @@ import { hrefOf, idOn } from '../../state/page.js';
 import { Badge, Button, Copied, CopyButton, Fact, Icon } from '../controls.js';
 import { Drawer } from '../drawer.js';
 import { ActionButton, actionsOf, amountOf, removeTag } from './file_actions.js';
-import { downloadName, downloadPath, whyIncomplete } from './file_download.js';
+import { downloadFile, downloadName, downloadPath, whyIncomplete } from './file_download.js';
 import { revokeShare, Ticket, ticketFor } from './file_share.js';
 import { nodeName, When } from '../lists.js';
 import { Pending } from '../page.js';
@@ -86,7 +86,10 @@ function FileDetails({ file, share }) {
       ${file.kind === 'folder' && html`
         <${Button} kind="small primary" href=${hrefOf('files', file.hash, 'browse')}>Open<//>`}
       <${Button} kind="small" why=${whyIncomplete(file)} download=${downloadName(file)}
-        href=${downloadPath(file)}>Download<//>
+        href=${downloadPath(file)} doing="Downloading" onClick=${(/** @type {Event} */ event) => {
+          event.preventDefault();
+          return downloadFile(file);
+        }}>Download<//>
       ${[send, ...(file.kind === 'file' ? [verify] : []), remove].map((it) => html`<${ActionButton} of=${it} />`)}
       <${CopyButton} text=${curl('GET', downloadPath(file), { output: downloadName(file) })}
         what="Curl command" label="curl" />
