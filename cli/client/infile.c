@@ -122,28 +122,35 @@ static bool rereads_equally(const struct infile *f)
            hash_equal(&hashes[0], &hashes[1]);
 }
 
-/* `piece` has just been read. */
-static enum err compare_at_end(struct infile *f, struct slice piece,
-                               bool is_last)
+static bool matches_hash(const struct infile *f)
 {
-    enum err e = hasher_feed(&f->hasher, piece.ptr, piece.len);
+    struct hasher read = f->hasher;
+    struct hash actual, expected;
 
-    if (e != ERR_OK || !is_last || !infile_has_changed(f) || rereads_equally(f))
-        return e;
-    return interrupt_seen() ? ERR_CANCELLED : infile_fail_changed(f, f->em);
+    return hasher_finish(&read, &actual) == ERR_OK &&
+           hash_parse(f->hash, &expected) == ERR_OK &&
+           hash_equal(&actual, &expected);
 }
 
-/* Once the node has all bytes of a known size, it is too late to fail. */
+/* `piece` has just been read. Once the node has all bytes of a known size, it is too late to fail. */
 static enum err guard_piece(struct infile *f, struct slice piece)
 {
     bool has_size = f->size != HTTP_SIZE_UNKNOWN;
+    bool is_last = has_size ? f->done + piece.len == f->size : piece.len == 0;
+    enum err e;
 
     if (has_size && piece.len == 0)
         return ERR_OK;
-    if (f->guard != INFILE_COMPARE || !S_ISREG(f->opened.st_mode))
+    if (f->guard != INFILE_MATCH &&
+        (f->guard != INFILE_COMPARE || !S_ISREG(f->opened.st_mode)))
         return infile_check(f, f->em);
-    return compare_at_end(
-        f, piece, has_size ? f->done + piece.len == f->size : piece.len == 0);
+    e = hasher_feed(&f->hasher, piece.ptr, piece.len);
+    if (e != ERR_OK || !is_last)
+        return e;
+    if (f->guard == INFILE_MATCH ? matches_hash(f)
+                                 : !infile_has_changed(f) || rereads_equally(f))
+        return ERR_OK;
+    return interrupt_seen() ? ERR_CANCELLED : infile_fail_changed(f, f->em);
 }
 
 static void count_bytes(struct infile *f, uint64_t len)
@@ -299,6 +306,19 @@ enum err infile_hash(const struct cli *c, struct infile *f, const char *label,
                 "the file is unreadable, or became shorter while it was read");
     if (e == ERR_OK)
         hash_format(&hash, f->hash);
+    return e;
+}
+
+enum err infile_guard_device(const struct cli *c, struct infile *f,
+                             struct errmsg *em)
+{
+    enum err e;
+
+    /* A file system writes past the cache of its device. */
+    (void)!posix_fadvise(f->fd, 0, 0, POSIX_FADV_DONTNEED);
+    e = infile_hash(c, f, "Checking", em);
+    (void)!posix_fadvise(f->fd, 0, 0, POSIX_FADV_DONTNEED);
+    f->guard = INFILE_MATCH;
     return e;
 }
 

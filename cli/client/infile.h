@@ -14,13 +14,14 @@
 #include "crypto/hash.h"
 #include "crypto/tree.h"
 
-/* How a regular file is kept from arriving torn, if a program writes to it while it is read. Two
+/* How a file is kept from arriving torn, if a program writes to it while it is read. Two
  * passes that read the same bytes prove that the file had those bytes between the passes. */
 enum infile_guard {
     /* After a change, read the same length again at the end, and accept equal bytes, as of a growing
      * log. The file must be read in order. */
     INFILE_COMPARE,
     INFILE_REFUSE, /* every change is an error */
+    INFILE_MATCH, /* the bytes, read in order, must have `hash`; see infile_guard_device() */
     INFILE_SETTLED /* the node verifies `hash`; see infile_settle() */
 };
 
@@ -44,7 +45,7 @@ struct infile {
     struct stat opened; /* zeroed once `fd` is a temporary copy */
     bool has_changed;   /* see infile_has_changed() */
     enum infile_guard guard; /* the caller may set it before it reads */
-    struct hasher hasher;    /* of the bytes read, for INFILE_COMPARE */
+    struct hasher hasher;    /* of the bytes that were read in order */
     struct errmsg *em;       /* of the current operation */
 };
 
@@ -77,6 +78,11 @@ ERR_RESULT enum err infile_fail_changed(struct infile *f, struct errmsg *em);
  * Other errors are those of infile_hash(). */
 ERR_RESULT enum err infile_settle(const struct cli *c, struct infile *f,
                                   struct errmsg *em);
+
+/* A device has no modification time. Hash its `size` bytes, so that the next reading fails if it differs.
+ * Errors are those of infile_hash(). */
+ERR_RESULT enum err infile_guard_device(const struct cli *c, struct infile *f,
+                                        struct errmsg *em);
 
 /* Read the start of a text into the empty buffer `out`, as UTF-8 without a byte order mark. The
  * result has at least `min` bytes, unless `*is_complete` is set; infile_read() returns the rest.

@@ -86,6 +86,8 @@ static void take_temp(struct local_unpack *u)
 
     f->has_changed = infile_has_changed(f);
     f->opened = (struct stat){0};
+    f->guard = INFILE_REFUSE;
+    f->hash[0] = '\0';
     infile_close(f);
     f->fd = u->out;
     u->out = -1;

@@ -314,21 +314,22 @@ static const char *format_from_name(const char *file)
 
 /* With a known size, a device is read in place. Otherwise it is treated as a pipe, which is copied
  * to a temporary file for unpacking and signing. */
-static void prepare_device(const struct cli *c, const struct add_request *w,
-                           struct infile *f)
+static enum err prepare_device(const struct cli *c, const struct add_request *w,
+                               struct infile *f, struct errmsg *em)
 {
     char why[DEVICE_TEXT_SIZE];
     bool may_change = device_may_change(f->fd, w->file, why);
-    uint64_t size = device_size(f->fd);
+    enum err e = ERR_OK;
 
-    if (may_change)
-        cli_note(c,
-                 "Warning: %s is %s. If it changes while it is read, the image "
-                 "is inconsistent; add a snapshot instead.",
+    f->size = device_size(f->fd);
+    if (may_change && f->size != HTTP_SIZE_UNKNOWN) {
+        cli_note(c, "%s is %s, so it is read twice to detect a change.",
                  w->file, why);
-    if (size != UINT64_MAX && !w->is_unpacked &&
-        !(may_change && w->signer != NULL))
-        f->size = size;
+        e = infile_guard_device(c, f, em);
+    }
+    if (w->is_unpacked || (may_change && w->signer != NULL))
+        f->size = HTTP_SIZE_UNKNOWN;
+    return e;
 }
 
 /* The response has another hash than the signature. */
@@ -358,7 +359,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
 
     f.guard = INFILE_REFUSE; /* a growing disk is incomplete */
     if (e == ERR_OK && device_is_block(w->file))
-        prepare_device(c, w, &f);
+        e = prepare_device(c, w, &f, em);
     if (e == ERR_OK)
         e = infile_unpack(c, o, true, &f, new_name, em);
     if (e == ERR_OK && w->signer != NULL)

@@ -186,7 +186,7 @@ static const struct cmd images_subcommands[] = {
          "standard input, or a tag, file name or hash that the node knows. A\n"
          "file that is on another node is fetched first. A local file may be "
          "a\n"
-         "block device, such as the snapshot of a volume. If a regular file\n"
+         "block device, such as the snapshot of a volume. If the file\n"
          "changes while it is read, the command fails and adds no version.\n"
          "Writes through a memory mapping can go unnoticed.\n"
          "\n"

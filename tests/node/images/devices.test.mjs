@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync }
+import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync, writeSync }
   from 'node:fs';
 import { basename, join } from 'node:path';
 import { before, describe, test } from 'node:test';
@@ -183,13 +183,34 @@ describe('block devices', { skip: skip || lacking('qemu-img', 'qemu-io', 'mkfs.e
     await assertRefused(device, get('packed', device.path, '-f'), /not a disk, but a file of type gzip/);
   });
 
-  withDevices('a mounted device is left untouched, and is read with a warning', async (s) => {
+  withDevices('a mounted device is left untouched, and is read twice', async (s) => {
     const device = newDevice(s);
     mountNew(s, device.path);
     await assertRefused(device, get('raw', device.path, '--force'), /is mounted/);
     await assertRefused(device, ['get', hash, '-o', device.path], /is mounted/);
     const { err } = await atlas.succeed(['images', 'add', 'mounted:1', device.path]);
-    assert.match(err, /Warning: .* is mounted.*add a snapshot/);
+    assert.match(err, /is mounted.*read twice/);
+  });
+
+  withDevices('a device that is being written becomes no version', async (s) => {
+    const device = newDevice(s);
+    const fd = openSync(device.path, 'r+');
+    const writer = setInterval(() => writeSync(fd, randomBytes(8), 0, 8, 0), 1);
+    try {
+      for (const [name, ...options] of [['busy'], ['busy-packed', '--unpack']]) {
+        // On a busy machine, both readings can lie between two writes.
+        let version = 0;
+        const done = await until('the change is noticed', async () => {
+          const result = await atlas.cli(['images', 'add', `${name}:${++version}`, device.path, ...options]);
+          return result.code !== code.ok && result;
+        });
+        assert.match(done.err, /changed while it was read/);
+        assert.equal((await atlas.call('GET', `/api/v1/images/${name}/${version}`)).status, 404);
+      }
+    } finally {
+      clearInterval(writer);
+      closeSync(fd);
+    }
   });
 
   withDevices('a disk with a partition in use is left untouched', async (s) => {
