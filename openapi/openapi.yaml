@@ -10112,7 +10112,7 @@ components:
         replicas:
           type: [integer, string, "null"]
           format: int64
-          description: "`null`: there is no policy; the existing replicas stay. `auto`: `auto.minimum` applies."
+          description: "`null`: there is no policy, and `wanted` has the default. `auto`: `auto.minimum` applies."
         auto:
           type: [object, "null"]
           description: Placement by usage, which applies to all versions of this name.
@@ -10133,7 +10133,7 @@ components:
             spread: {type: [string, "null"]}
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
-        wanted: {type: integer, format: int64, description: "`replicas` as a number; 1 without a policy.", readOnly: true}
+        wanted: {type: integer, format: int64, description: "`replicas` as a number. Without a policy it is 2, or 1 if the cluster has only one permanent full member that is not draining, or if 0.9.0 has added the version.", readOnly: true}
         online:
           readOnly: true
           type: integer
@@ -10529,7 +10529,7 @@ components:
           description: A summary of the version's placement. Present only in lists.
           required: [wanted, online, fetching, short]
           properties:
-            wanted: {type: [integer, "null"], format: int64, description: "`null`: there is no policy."}
+            wanted: {type: [integer, "null"], format: int64, description: "As in `Placement`, but `null` if that is 1 without a policy."}
             online: {type: integer, format: int64, description: As in `Placement`.}
             fetching: {type: integer, format: int64, description: Online nodes that are assigned a replica and have a source for it. Nodes in `refused` are not counted.}
             refused: {type: integer, format: int64, description: "Online nodes that are assigned a replica, but trust no signature of the version."}

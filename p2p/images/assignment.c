@@ -153,22 +153,123 @@ static void count_holders(struct chooser *c)
     }
 }
 
+/* ---- without a policy -----------------------------------------------------*/
+
+typedef bool candidate_fn(const struct chooser *c, size_t node);
+
+static bool is_unchosen_holder(const struct chooser *c, size_t node)
+{
+    return c->states[node] == COPY_SURPLUS && is_lasting(c, node);
+}
+
+static bool could_fetch(const struct chooser *c, size_t node)
+{
+    return c->states[node] == COPY_NONE && is_lasting(c, node) &&
+           !is_full(c, node);
+}
+
+static bool can_fetch_now(const struct chooser *c, size_t node)
+{
+    return could_fetch(c, node) && c->roster->status[node].is_online;
+}
+
+static bool is_in_chosen_site(const struct chooser *c, size_t node)
+{
+    const struct roster *r = c->roster;
+
+    for (size_t i = 0; i < r->len; i++)
+        if ((c->states[i] == COPY_KEPT || c->states[i] == COPY_WANTED) &&
+            placement_share_site(&r->nodes[i], &r->nodes[node]))
+            return true;
+    return false;
+}
+
+/* The first candidate in the ranking, but with `spreads` preferably one in another site than the chosen
+ * nodes. Returns ROSTER_NONE if there is none. */
+static size_t find_candidate(const struct chooser *c,
+                             struct placement_pool *pool, bool spreads,
+                             candidate_fn *is_candidate)
+{
+    size_t first = ROSTER_NONE;
+
+    placement_start(pool, c->image->hash);
+    for (size_t i = 0; i < pool->len; i++) {
+        size_t node = placement_next(pool);
+
+        if (!is_candidate(c, node))
+            continue;
+        if (!spreads || !is_in_chosen_site(c, node))
+            return node;
+        if (first == ROSTER_NONE)
+            first = node;
+    }
+    return first;
+}
+
+/* A place that no online node can take waits for an offline member. */
+static void choose_default(struct chooser *c, size_t replicas)
+{
+    static candidate_fn *const preferred[] = {is_unchosen_holder, can_fetch_now,
+                                              could_fetch};
+    struct roster *r = c->roster;
+    struct placement_policy policy = {DEFAULT_REPLICAS, "", ""};
+    struct placement_pool *pool;
+    size_t node;
+
+    policy.spread = placement_default_spread(r->nodes, r->len, &policy, NULL);
+    pool = roster_pool(r, &policy);
+    for (size_t i = 0; i < sizeof preferred / sizeof *preferred; i++)
+        while (c->result.chosen < replicas &&
+               (node = find_candidate(c, pool, *policy.spread != '\0',
+                                      preferred[i])) != ROSTER_NONE)
+            choose_node(c, node);
+    for (node = 0; node < r->len && c->result.chosen < replicas; node++)
+        c->result.count.full += c->states[node] == COPY_NONE &&
+                                is_lasting(c, node) && is_full(c, node);
+}
+
+/* The result is 0 if the image lacks the mark, or if no member can keep it for long. */
+static size_t count_default(const struct chooser *c)
+{
+    const struct roster *r = c->roster;
+    size_t n = 0;
+
+    for (size_t i = 0; i < r->len && n < DEFAULT_REPLICAS; i++)
+        n += !r->nodes[i].is_draining && !r->nodes[i].is_ephemeral;
+    return c->image->has_default ? n : 0;
+}
+
 static void assign_without_policy(struct chooser *c)
 {
+    const struct assignment_image *im = c->image;
     struct copies_count *count = &c->result.count;
+    size_t replicas = count_default(c), lasting = count_lasting(c);
 
-    if ((has_draining_holder(c) || c->image->is_on_consumer) &&
-        count_lasting(c) == 0)
+    /* Until the first replica is reported, the node that added the image is not known as a holder. */
+    if (replicas > 0 && lasting != replicas &&
+        (im->holders_len > 0 || im->is_on_consumer))
+        choose_default(c, replicas);
+    else if ((has_draining_holder(c) || im->is_on_consumer) && lasting == 0)
         choose_ranked(c, roster_pool(c->roster, c->policy));
     else
         choose_holders(c);
     count_holders(c);
-    for (size_t i = 0; i < c->image->holders_len; i++)
-        c->states[c->image->holders[i]] = COPY_KEPT;
-    /* One replica is enough, even on a node that is offline. */
+    /* Only a policy takes a replica from a draining or ephemeral member. */
+    for (size_t i = 0; i < im->holders_len; i++)
+        if (!is_lasting(c, im->holders[i]))
+            c->states[im->holders[i]] = COPY_KEPT;
     c->result.needed = count->wanted = count->possible = 1;
-    count->is_short = c->image->holders_len == 0;
+    /* If one replica is enough, it may be on a node that is offline. */
+    count->is_short = im->holders_len == 0;
+    if (replicas > 1) {
+        count->is_managed = true;
+        count->wanted = replicas;
+        count->possible = im->holders_len > 0 ? c->result.chosen : replicas;
+        count->is_short = count->online < replicas;
+    }
 }
+
+/* ---- with a policy --------------------------------------------------------*/
 
 static size_t count_expected(const struct chooser *c,
                              const struct placement_pool *pool)
@@ -195,7 +296,7 @@ static void assign_with_policy(struct chooser *c)
     if (c->image->demand != NULL)
         add_demand(c);
     a->needed = replicas != PLACEMENT_ALL ? replicas : 1;
-    count->has_policy = true;
+    count->has_policy = count->is_managed = true;
     count->wanted =
         replicas != PLACEMENT_ALL ? replicas : count_expected(c, pool);
     count->possible = a->chosen < count->wanted ? a->chosen : count->wanted;
@@ -233,7 +334,7 @@ bool assignment_releases(const struct assignment *a, const struct roster *r,
     bool is_needed = self != ROSTER_NONE && r->nodes[self].is_draining &&
                      a->safe < a->needed;
 
-    if (!a->count.has_policy || !is_placed || is_needed || !r->has_majority) {
+    if (!a->count.is_managed || !is_placed || is_needed || !r->has_majority) {
         *since_ms = 0;
         return false;
     }

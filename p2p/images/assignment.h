@@ -10,8 +10,13 @@
  *     the node has no space       it is skipped, unless it has the replica
  *     there is no majority        an image with enough replicas, online or not, stays where it is
  *
- * An image without a policy stays on its holders. If those holders are draining, one other node
- * is chosen.
+ * An image without a policy gets the default: DEFAULT_REPLICAS on permanent members, or as many as
+ * there are permanent members that are not draining. Its holders come first, so the node that added
+ * the image keeps it, and only the missing replica is placed, in another site if possible. The default
+ * is no policy: a cluster of any size meets it, and a drain needs only one replica.
+ *
+ * An image with neither a policy nor the mark of the default stays on its holders. If those holders
+ * are draining, one other node is chosen.
  *
  * Under placement by usage (usage.h), the nodes that have a demand for the image are chosen too.
  * They do not take the place of another node, so the ranked replicas never move when VMs start or
@@ -27,6 +32,8 @@
 #include "crypto/hash.h"
 #include "images/placement.h"
 #include "images/roster.h"
+
+#define DEFAULT_REPLICAS 2
 
 enum copies_state {
     COPY_NONE,   /* the node has no replica and is not chosen */
@@ -45,15 +52,18 @@ enum demand {
 /* Replica counts for one version. If the version has a policy, only nodes with the required
  * labels are counted. */
 struct copies_count {
-    size_t wanted;     /* required replicas; 1 if there is no policy */
+    size_t wanted;     /* required by the policy or the default; else 1 */
     size_t online;     /* replicas on nodes that are online */
     size_t possible;   /* nodes that can hold a replica; at most `wanted` */
     size_t excluded;   /* replicas on nodes without the required labels */
     size_t full;       /* nodes that were skipped for lack of space */
     size_t unreported; /* members that have no entry in the catalogue */
     bool has_policy;
+    /* The cluster adds and releases replicas to reach `wanted`, for a policy or for a default of more
+     * than one replica. */
+    bool is_managed;
     bool has_no_match; /* no node has the required labels */
-    /* Too few replicas are online. If there is no policy, this flag is set only when no node has a
+    /* Too few replicas are online. Unless `is_managed`, this flag is set only when no node has a
      * replica. */
     bool is_short;
     /* No replica is online, with or without a policy or its labels. */
@@ -64,6 +74,7 @@ struct assignment_image {
     const struct hash *hash;
     uint64_t size;                         /* allocated bytes */
     const struct placement_policy *policy; /* NULL if there is none */
+    bool has_default;                      /* as in struct image */
     /* The nodes that report a replica, as distinct indexes into the roster. */
     const size_t *holders;
     size_t holders_len;

@@ -1505,7 +1505,7 @@ static enum err make_metadata(struct catalogue_change *x, json_t *patch,
     for (size_t i = 0; i < 5 && im != NULL; i++)
         (void)json_object_del(i < 2 ? patch : all, fixed[i]);
     if (patch != NULL && all != NULL && has_signatures &&
-        merge_patch(all, patch) == 0)
+        entry_write_default(all, im) && merge_patch(all, patch) == 0)
         text = json_dumps(all, JSON_COMPACT);
     json_decref(all);
     free(x->json);

@@ -89,7 +89,10 @@ struct image {
     struct image_parent parent;
     /* Another entry has the same version but different content. */
     bool is_conflict;
-    /* A JSON object with all metadata, including the fields above except is_conflict. */
+    /* Without a policy, it gets the default replicas of assignment.h. The versions that 0.9.0 or an
+     * earlier release has written lack this mark. */
+    bool has_default;
+    /* A JSON object with all metadata, including the fields above except the two flags. */
     const char *json;
     const struct image_signature *signatures; /* the oldest first */
     size_t signatures_len;

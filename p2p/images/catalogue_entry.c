@@ -324,6 +324,15 @@ static void drop_local_fields(const struct image *im, json_t *metadata)
                                   json_integer((json_int_t)im->size));
 }
 
+/* The mark has the name of a local field, so no response shows it, even that of a member with 0.9.0.
+ * Such a member would refuse an unknown field when a client sends the response back. */
+bool entry_write_default(json_t *metadata, const struct image *im)
+{
+    return (im != NULL && !im->has_default) ||
+           json_object_set_new(metadata, "replicas", json_string("default")) ==
+               0;
+}
+
 static bool parse_image(struct catalogue_record *r, json_t *metadata)
 {
     struct image *im = &r->image;
@@ -332,6 +341,8 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
     const char *format = json_string_value(json_object_get(metadata, "format"));
     const char *added = json_string_value(json_object_get(metadata, "added"));
     const char *node = json_string_value(json_object_get(metadata, "node"));
+    const char *replicas =
+        json_string_value(json_object_get(metadata, "replicas"));
 
     if (!json_is_integer(size) || json_integer_value(size) < 0 ||
         format == NULL || image_format_parse(format) == IMAGE_FORMAT_COUNT)
@@ -344,6 +355,7 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
     else
         json_object_del(metadata, "allocated_size");
     im->format = image_format_parse(format);
+    im->has_default = replicas != NULL && strcmp(replicas, "default") == 0;
     snprintf(im->added, sizeof im->added, "%s", added != NULL ? added : "");
     if (node == NULL || node_id_parse(node, &r->node, NULL) != ERR_OK)
         r->node = (struct node_id){0};

@@ -227,6 +227,9 @@ struct catalogue_record *entry_ensure_channel(struct map *records,
 struct placement_policy entry_policy(const struct catalogue_record *r);
 /* The value of an entry with this policy, or NULL if memory runs out. */
 json_t *entry_format_policy(const struct placement_policy *policy);
+/* Add the mark `has_default` to the value of a version's entry, unless the existing version `im` lacks
+ * it. `im` is NULL for a new version. Returns false if memory runs out. */
+bool entry_write_default(json_t *metadata, const struct image *im);
 
 /* Make space for one more record in each index, so that index_add() cannot fail. ERR_NOMEM */
 ERR_RESULT enum err index_reserve(struct catalogue *c);

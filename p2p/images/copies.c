@@ -79,8 +79,10 @@ static void record_survey(struct copies *k, struct catalogue_record *r,
     }
     shortage_note(c, r, count);
     news_note_count(c, im, count);
-    /* An image without a replica counts as a shortage once it is no longer new. */
-    if (count->online == 0 && survey_is_new(&k->survey, im))
+    /* Without a policy, missing replicas count as a shortage once the image is no longer new. */
+    if ((count->online == 0 ||
+         (!count->has_policy && count->online < count->wanted)) &&
+        survey_is_new(&k->survey, im))
         copies_queue(k, im->name, im->version, now + TICK_MS);
 }
 
@@ -94,9 +96,10 @@ static bool can_change_content(const struct own_copy *o)
             (!own_is_listed(o) && !own_is_deleted(o)));
 }
 
-/* Must this node have a replica of the image that was surveyed last? Without a policy, a holder
- * merely keeps what it has. */
-static bool is_chosen_here(const struct copies *k, const struct image *im)
+/* Must this node have a replica of the image that was surveyed last? Unless the replicas are managed,
+ * a holder merely keeps what it has. */
+static bool is_chosen_here(const struct copies *k, const struct image *im,
+                           const struct copies_count *count)
 {
     const struct survey *s = &k->survey;
     struct placement_policy policy = {0};
@@ -105,7 +108,7 @@ static bool is_chosen_here(const struct copies *k, const struct image *im)
         s->states[s->self] == COPY_SURPLUS)
         return false;
     if (s->states[s->self] == COPY_KEPT)
-        return survey_policy(s, im, &policy);
+        return count->is_managed;
     return !k->is_waiting ||
            (survey_policy(s, im, &policy) && policy.replicas == PLACEMENT_ALL);
 }
@@ -115,7 +118,7 @@ static void reconcile_image(struct copies *k, struct catalogue_record *r)
     const struct image *im = &r->image;
     struct own_copy *o = own_find(k, im->name, im->version);
     struct assignment a = survey_image(&k->survey, im);
-    bool is_chosen = is_chosen_here(k, im);
+    bool is_chosen = is_chosen_here(k, im, &a.count);
     bool is_known = o != NULL && hash_equal(&o->hold.hash, &im->hash);
     /* The entry that reports this node's replica may be stale, because the tag was lost or the
      * node has left and rejoined the cluster. */
@@ -224,7 +227,7 @@ static void report_refused(struct copies *k)
 
     while (k->survey.self != ROSTER_NONE && count < PROGRESS_MAX / 2 &&
            (im = catalogue_next_refused(c, &it)) != NULL) {
-        if (!(survey_policy(&k->survey, im, &policy) ||
+        if (!(survey_policy(&k->survey, im, &policy) || im->has_default ||
               drain_affects(&k->survey, im)) ||
             own_find_report(k, im) != NULL ||
             catalogue_find_hash(c, &im->hash) != NULL)

@@ -1,11 +1,10 @@
 /* The replicas of images: which ones this node holds, and which it should hold.
  *
  *     an image is added here      the node keeps its blob by setting a tag on it
- *     a policy is set             the nodes that assignment.h chooses fetch and keep the image
+ *     replicas are missing        the nodes that assignment.h chooses fetch and keep the image
  *     a replica is surplus        it becomes a cached file when all chosen nodes report
  *                                 their replicas and another node, when queried, confirms
  *                                 that it has a replica
- *     there is no policy          every holder keeps its replica
  *     the image is deleted        the replica becomes a cached file at once
  *     the blob is damaged, or     the node does not count as a holder until it has
  *     its file is removed         fetched the blob again

@@ -111,6 +111,12 @@ static size_t find_group(const struct placement_pool *p,
     return p->len;
 }
 
+bool placement_share_site(const struct placement_node *a,
+                          const struct placement_node *b)
+{
+    return has_same_label(a->labels, b->labels, PLACEMENT_SITE);
+}
+
 static bool could_spread(const struct placement_policy *policy)
 {
     return policy->replicas != PLACEMENT_ALL &&

@@ -44,6 +44,10 @@ struct placement_policy {
 /* The weight of a node with this capacity. */
 uint8_t placement_weight(uint64_t bytes);
 
+/* All nodes without the label PLACEMENT_SITE count as one site. */
+bool placement_share_site(const struct placement_node *a,
+                          const struct placement_node *b);
+
 /* The `spread` of a policy that is being set without one: PLACEMENT_SITE or "". `old` is the policy
  * that it replaces, or NULL. The result is stored with the policy, so later changes of the cluster move no replica. */
 const char *placement_default_spread(const struct placement_node *nodes,

@@ -232,14 +232,15 @@ struct assignment survey_image(struct survey *s, const struct image *im)
             .hash = &im->hash,
             .size = im->allocated,
             .policy = survey_policy(s, im, &policy) ? &policy : NULL,
+            .has_default = im->has_default,
             .holders = s->holders,
             .holders_len = s->holders_len,
             .is_on_consumer = is_on_consumer,
             .demand = follows_usage ? s->demand : NULL},
         s->states);
-    if (a.count.has_policy)
+    if (a.count.is_managed)
         a.count.unreported = s->unreported;
-    else if (survey_is_new(s, im))
+    if (!a.count.has_policy && survey_is_new(s, im))
         a.count.is_short = false;
     /* The copy of a consumer is no replica, but that consumer can read it. */
     a.count.is_unreadable = a.sources == 0 && !is_local &&

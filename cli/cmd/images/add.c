@@ -885,7 +885,8 @@ static bool expects_replica(const json_t *placement, uint64_t *bytes)
     return expects;
 }
 
-/* The job's next command cannot upload the file again if its only copy is lost. */
+/* The job's next command cannot upload the file again if its only copy is lost. Only a policy makes
+ * the job wait, because a full or slow member would otherwise delay every addition. */
 static enum err await_second_replica(struct cli *c, const struct add_request *w,
                                      struct errmsg *em)
 {
@@ -895,7 +896,9 @@ static enum err await_second_replica(struct cli *c, const struct add_request *w,
         json_auto_t *placement = NULL;
         enum err e = read_placement(c, w, &placement, em);
 
-        if (e != ERR_OK || api_u64(placement, "wanted", 0) < 2 ||
+        if (e != ERR_OK ||
+            json_is_null(json_object_get(placement, "replicas")) ||
+            api_u64(placement, "wanted", 0) < 2 ||
             api_u64(placement, "online", 0) >= 2)
             return e;
         if (!expects_replica(placement, &bytes) ||

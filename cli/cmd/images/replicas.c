@@ -13,7 +13,7 @@ static void print_count(const json_t *placement)
     uint64_t online = api_u64(placement, "online", 0);
     char text[80];
 
-    if (json_is_null(policy))
+    if (json_is_null(policy) && api_u64(placement, "wanted", 0) < 2)
         snprintf(text, sizeof text, "%" PRIu64 ", without a policy", online);
     else
         snprintf(text, sizeof text, "%" PRIu64 " of %s%" PRIu64, online,

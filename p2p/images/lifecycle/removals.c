@@ -75,7 +75,8 @@ static json_t *format_image(const struct image *im)
     (void)json_object_del(metadata, "name");
     (void)json_object_del(metadata, "version");
     (void)json_object_del(metadata, "hash");
-    if (trust_write_signatures(metadata, im, NULL))
+    if (trust_write_signatures(metadata, im, NULL) &&
+        entry_write_default(metadata, im))
         return metadata;
     json_decref(metadata);
     return NULL;

@@ -29,7 +29,7 @@ void copies_describe(const struct image *im, const struct copies_count *count,
                  "; %zu %s not reported yet (a report needs free space)",
                  count->unreported,
                  count->unreported == 1 ? "node has" : "nodes have");
-    if (count->has_policy)
+    if (count->is_managed)
         snprintf(
             out, COPIES_TEXT_SIZE, "%s:%s has %zu of %zu replica%s%s%s%s%s",
             im->name, im->version, count->online, count->wanted,

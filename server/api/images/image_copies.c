@@ -56,33 +56,37 @@ static bool is_holder(const struct copies_place *p)
 }
 
 static const char *reason_of_holder(const struct copies_place *p,
-                                    bool has_policy)
+                                    const struct copies_count *count)
 {
     if (!p->is_online)
         return "this node is offline; it had a replica when it was last seen";
     if (p->is_draining)
-        return has_policy ? "this node is draining, and releases its replica "
-                            "when the selected nodes have theirs"
-                          : "this node is draining";
+        return count->has_policy
+                   ? "this node is draining, and releases its replica "
+                     "when the selected nodes have theirs"
+                   : "this node is draining";
     if (p->is_excluded)
         return "this node lacks the required labels, but keeps its replica "
                "until the selected nodes have theirs";
-    if (has_policy)
+    if (count->has_policy || p->state == COPY_SURPLUS)
         return p->state == COPY_KEPT
                    ? "this node was selected and has a replica"
                    : "other nodes were selected; this node releases "
                      "its replica when they have theirs";
-    return p->is_origin ? "the image was added here"
-                        : "without a policy, existing replicas stay";
+    if (p->is_origin)
+        return "the image was added here";
+    return count->is_managed && !p->is_ephemeral
+               ? "this node keeps one of the two default replicas"
+               : "without a policy, existing replicas stay";
 }
 
 /* Explain the node's placement state. `has_source` is true if an online node has a
  * replica. */
-static const char *reason_of(const struct copies_place *p, bool has_policy,
-                             bool has_source)
+static const char *reason_of(const struct copies_place *p,
+                             const struct copies_count *count, bool has_source)
 {
     if (is_holder(p))
-        return reason_of_holder(p, has_policy);
+        return reason_of_holder(p, count);
     if (p->is_damaged)
         return has_source
                    ? "this node's replica is damaged and is being fetched again"
@@ -101,10 +105,10 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
                "but is not a replica";
     if (p->is_draining)
         return "this node is draining";
-    if (!has_policy)
-        return p->is_origin && !has_source
-                   ? "this node added the image, but has no intact replica"
-                   : "no policy requires a replica here";
+    if (!count->has_policy && p->is_origin && !has_source)
+        return "this node added the image, but has no intact replica";
+    if (!count->is_managed)
+        return "no policy requires a replica here";
     if (p->is_full)
         return "this node has no free space";
     return p->is_ephemeral
@@ -205,7 +209,7 @@ static json_t *json_place(const struct placement_job *job,
                                          [COPY_NONE] = "none"};
 
     if (reason == NULL)
-        reason = reason_of(p, job->has_policy, has_source);
+        reason = reason_of(p, &job->count, has_source);
     return json_pack(
         "{s:o, s:o, s:o, s:s, s:b, s:b, s:b, s:o, s:s, s:o, s:b}", "node",
         json_node_id(&p->node), "name", json_text(hosts_name(hosts, &p->node)),

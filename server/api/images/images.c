@@ -225,12 +225,12 @@ static json_t *warn_about_replicas(json_t *warnings, struct survey *s,
                                               : (struct copies_count){0};
     struct assignment a = survey_image(s, im);
     bool is_coming = a.sources > 0 && a.fetching > count_refusing(s, im);
-    size_t goal = a.count.has_policy ? a.count.wanted : a.count.online;
+    size_t goal = a.count.is_managed ? a.count.wanted : a.count.online;
     struct errmsg text = {0};
 
     /* Surplus replicas of the current version set no standard. */
     if (!a.count.is_short &&
-        (goal >= had.online || (had.has_policy && goal >= had.wanted)))
+        (goal >= had.online || (had.is_managed && goal >= had.wanted)))
         return warnings;
     err_set(&text, "%s:%s has only %zu replica%s", im->name, im->version,
             a.count.online, a.count.online == 1 ? "" : "s");
@@ -515,7 +515,7 @@ static json_t *json_replicas(struct copies *k, const struct image *im)
 
     return json_pack(
         "{s:o, s:o, s:o, s:o, s:b, s:b}", "wanted",
-        a.count.has_policy ? json_u64(a.count.wanted) : json_null(), "online",
+        a.count.is_managed ? json_u64(a.count.wanted) : json_null(), "online",
         json_u64(a.count.online), "fetching",
         json_u64(a.sources > 0 ? a.fetching - refusing : 0), "refused",
         json_u64(refusing), "short", (int)a.count.is_short, "unreadable",

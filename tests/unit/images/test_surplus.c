@@ -15,7 +15,7 @@ static bool releases_after(uint64_t wait_ms, struct surplus s)
     const struct roster roster = {
         .nodes = &self, .len = 1, .has_majority = !s.lacks_majority};
     const size_t chosen = s.lacks_holders ? 0 : 2;
-    const struct assignment a = {.count.has_policy = !s.lacks_policy,
+    const struct assignment a = {.count.is_managed = !s.lacks_policy,
                                  .chosen = chosen,
                                  .kept = chosen - s.is_fetching,
                                  .needed = 3,

@@ -69,7 +69,7 @@ async function readImage(name, word) {
   const { replicas, online, wanted } = placement;
   return {
     rollouts, statusOf: imageStatus(im, placement, (id) => rowOf(id)?.name ?? id.slice(0, 10), rollouts),
-    summary: `${replicas && online <= wanted ? `${online} of ${count(wanted, 'replica')}` : count(online, 'replica')}. Cached copies are not counted.`,
+    summary: `${(replicas || wanted > 1) && online <= wanted ? `${online} of ${count(wanted, 'replica')}` : count(online, 'replica')}. Cached copies are not counted.`,
   };
 }
 

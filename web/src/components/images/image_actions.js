@@ -30,7 +30,7 @@ const policies = {
   count: ['A number of replicas', 'The cluster chooses the nodes, and replaces a replica whose node stays offline. Surplus replicas become cached files.'],
   all: ['All nodes', 'Every node keeps a replica, including nodes that join later.'],
   auto: ['By usage (auto)', 'Each node keeps the versions that its VMs use, and fetches newer ones in advance. This applies to all versions.'],
-  none: ['No policy', 'Existing replicas stay, but lost ones are not replaced. Placement by usage ends for all versions.'],
+  none: ['No policy', 'The default applies, which is two replicas. Placement by usage ends for all versions.'],
 };
 
 /** @param {{ of: Rest.Placement, isForLater?: boolean }} props */

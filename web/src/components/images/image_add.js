@@ -84,7 +84,7 @@ function AddForm({ given }) {
       <${Field} label="Version" name="version" ...${word} value=${version}
         onInput=${withText(setVersion)} hint=${last && `The highest version is ${last}.`} />
       <${Field} label="Replicas" name="replicas" value=${replicas} onChange=${withText(setReplicas)}
-        options=${[['', placement?.auto ? 'By usage (auto)' : 'No fixed number'], ...numbers, ['all', 'All nodes']]}
+        options=${[['', placement?.auto ? 'By usage (auto)' : 'Default (2)'], ...numbers, ['all', 'All nodes']]}
         hint=${inherited && replicas === inherited && `The same as version ${last}.`} />
       <${Field} label="Description (optional)" name="description" maxlength="1000"
         value=${text} onInput=${withText(setDescription)} />

@@ -66,7 +66,8 @@ export function Replicas({ im, of }) {
       <${Button} scope="images:write" onClick=${() => changePlacement(im, of)}>Change placement<//>`}>
       <p><strong>${count(complete - uncounted, 'replica')} present${uncounted > 0 && `, plus ${uncounted} surplus`}${
         fetching > 0 && `, ${fetching} being fetched`}.</strong>
-        ${' '}<span class="muted">${of.replicas == null ? 'No policy is set, so a lost replica is not replaced.'
+        ${' '}<span class="muted">${of.replicas == null ? (of.wanted > 1 ? 'No policy is set, so the cluster keeps two replicas.'
+          : 'No policy is set, so a lost replica is not replaced.')
           : `Wanted: ${policyText(of)}`}${of.replicas != null && consumers.length > 0 &&
           ` Only a rollout reaches consumers, so the policy leaves out ${someOf(consumers)}.`}</span></p>
       ${shown.some((it) => !it.tone) && html`<p class="muted">A copy from a rollout or in a cache does not count as a replica.</p>`}
