@@ -2294,7 +2294,8 @@ paths:
       description: |
         Deletes each version that is not among the `keep_last` highest, is not `latest`, is
         neither the current nor the previous version of a channel, is not `in_use`, and has neither
-        `overlays` nor `overlay_consumers`. If the current
+        `overlays` nor `overlay_consumers`. A version also stays if a host in `unreported` may use it,
+        because it was added up to an hour after that host was last seen. If the current
         channels cannot be read, nothing is deleted, and the response is `503`. If a full disk has kept
         the node from storing changes to images, the response is `507`.
       parameters:
@@ -2324,7 +2325,7 @@ paths:
                   dry_run: {type: boolean}
                   unreported:
                     type: array
-                    description: The nodes that cannot report which images they use now.
+                    description: The permanent hosts that cannot report which images they use now.
                     items:
                       type: object
                       required: [node, name, reason]
@@ -2344,8 +2345,8 @@ paths:
                         refused: {type: string, description: "Why this node refuses the version. Such a version does not count towards `keep_last`."}
                         reasons:
                           type: array
-                          description: Why the version stays. `signed` means that `last` or `latest` applies among the signed versions.
-                          items: {type: string, enum: [last, latest, signed, channel, previous, in_use, overlay, preload, unsigned]}
+                          description: Why the version stays. `signed` means that `last` or `latest` applies among the signed versions. `unreported` is given only if no other reason applies.
+                          items: {type: string, enum: [last, latest, signed, channel, previous, in_use, overlay, preload, unsigned, unreported]}
                         previous_of:
                           type: array
                           description: The channels whose previous version this is.
@@ -2422,11 +2423,12 @@ paths:
         * `{"version"}`: points the channel to that version; the response has `warnings`
 
         The content of a version never changes: different content is rejected with `409`
-        (`image_exists`). Sending the same content again updates only the metadata. If two nodes
-        concurrently add one version with different content, both are listed with `conflict`,
-        and the name resolves to the one that was promoted, or else to the one added first. The
-        losing request gets `409` if the winning entry reaches its node before the response is sent;
-        otherwise both succeed. `DELETE` with `hash` resolves the conflict.
+        (`image_exists`). Sending the same content again updates only the metadata. Members that reach a
+        majority of the voters never both accept different content. Other nodes can; both contents are
+        then listed with `conflict`, and the name resolves to the one that was promoted, or else to the
+        one added first. `DELETE` with `hash` resolves the conflict.
+
+        Without a policy, a second member fetches a replica after the response.
 
         The format is detected from the file. Files that are not self-contained are rejected
         with `422` (`image_refused`): a qcow2 with a backing file or with data in another file,
@@ -2520,10 +2522,9 @@ paths:
         space. Content that has `readers` is kept until a day after its latest read. Content that
         has `overlays` stays readable while they are registered.
 
-        The channels that point to the deleted content are deleted first. If a majority of the voters
-        cannot confirm the channels, the response has the header `X-Firn-Stale`. The channels that the node
-        knows are then deleted later, unless they have moved, and the version is added again if another
-        channel points to it.
+        If a channel points to the content, the response is `409` (`image_promoted`), even with `force`.
+        If a majority of the voters cannot confirm the channels, the response has the header `X-Firn-Stale`,
+        and the version is added again if the node has missed its promotion.
       parameters:
         - name: force
           in: query
@@ -2550,14 +2551,14 @@ paths:
                 name: debian
                 version: "12.4"
                 hash: 9f2c4e0b7a1d3c5e8f6a4b2d0c9e7f5a3b1d8c6e4f2a0b9d7c5e3f1a8b6d4c2e
-                channels: [{channel: stable, version: "12.4", signed: false}]
+                channels: []
                 undo:
                   - firn images add debian:12.4 9f2c4e0b7a1d3c5e8f6a4b2d0c9e7f5a3b1d8c6e4f2a0b9d7c5e3f1a8b6d4c2e
-                  - firn images promote debian:12.4 stable
                 stale: false
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -9784,7 +9785,7 @@ components:
         hash: {type: [string, "null"], description: "Its content. Of several deleted contents, the one to which the version referred."}
         channels:
           type: array
-          description: The deleted channels.
+          description: The channel, if the request has named one.
           items:
             type: object
             required: [channel, version, signed]
@@ -9795,9 +9796,9 @@ components:
               rollout: {type: boolean, description: Present and true if the channel has a rollout.}
         undo:
           type: array
-          description: The commands that restore the content, its metadata, its placement policy and the channels, as long as a node has the file. Adding a hash also needs the scope `blobs:read`.
+          description: The commands that restore the content, its metadata, and its placement policy, or else the channel, as long as a node has the file. Adding a hash also needs the scope `blobs:read`.
           items: {type: string}
-        stale: {type: boolean, description: "The channels could not be confirmed, so their deletion is pending, and the version may return."}
+        stale: {type: boolean, description: "The channels could not be confirmed, so the version returns if one points to it."}
     Trust:
       type: object
       required: [cluster, publishers, refused, refusals, truncated, counters_error]

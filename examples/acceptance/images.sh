@@ -20,8 +20,9 @@ has_replicas() {
     here images copies -q "$name" >holders && holds "$(wc -l <holders)" -eq "$1" 'the replicas'
 }
 
-# remove VERSION: delete the version, and then the cached files that it leaves.
+# remove VERSION: delete the channel and the version, and then the cached files that it leaves.
 remove() {
+    here images rm "$name:stable" || [ $? = 4 ] || return 1
     here images rm "$name:$1" || [ $? = 4 ] || return 1
     [ -s "$1.hash" ] || return 0
     for node in here there; do
@@ -77,8 +78,8 @@ check 'The cluster creates the two replicas that a policy requests'
 here images copies "$name:1.10" 2
 eventually has_replicas 2
 
-check 'A deleted version disappears from the other node, with its channel'
-here images rm "$name:1.9"
+check 'A deleted channel and its version disappear from the other node'
+here images rm "$name:stable" "$name:1.9"
 eventually prints 404 status there "$image/stable"
 eventually prints "$name:1.10" there images ls -q "$name"
 here images rm "$name:1.10"

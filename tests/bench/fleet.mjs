@@ -119,6 +119,7 @@ async function withFirn(scope, c, hosts, nodes, way, number) {
   await untilIdle(nodes);
   const result = await measure(c, hosts, awaited, () => Promise.all([run(), c.impaired === 'killed' &&
     sleep(copySeconds(c) * 700).then(() => Promise.all(impaired.map((node) => node.kill9())))]));
+  if (way === 'rollout') await nodes[0].quiet('images', 'rm', 'rollout:stable');
   if (way !== 'folder') await nodes[0].quiet('images', 'rm', '--force', `${way}:${number}`);
   for (const node of impaired) {
     if (c.impaired === 'killed') await node.restart({ samePort: true });

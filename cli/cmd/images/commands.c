@@ -513,19 +513,18 @@ static const struct cmd images_subcommands[] = {
      .synopsis = "NAME:VERSION...",
      .summary = "delete versions or channels",
      .help =
-         "Delete each version, and the channels that point at it, on all\n"
-         "nodes of the cluster. If the argument names a channel, only the\n"
-         "channel is deleted. Nodes evict the files when they need space. If\n"
-         "a VM has the version open or has read it in the past day, the\n"
-         "command names the nodes, and the file is kept until one day after\n"
-         "its latest use. The command also names the registered overlays of\n"
-         "the version. Their disks stay readable, unless you give --force.\n"
+         "Delete each version on all nodes of the cluster, unless a channel\n"
+         "points to it. If the argument names a channel, only the channel is\n"
+         "deleted. Nodes evict the files when they need space. If a VM has\n"
+         "the version open or has read it in the past day, the command names\n"
+         "the nodes, and the file is kept until one day after its latest use.\n"
+         "The command also names the registered overlays of the version.\n"
+         "Their disks stay readable, unless you give --force.\n"
          "\n"
-         "The command names the channels that it deletes. On a terminal, it\n"
-         "prints how to undo the deletion; `firn logs` has the version's "
-         "hash.\n"
-         "Without a majority of the voters, the command prints a warning;\n"
-         "the version returns if the node has missed its promotion.",
+         "On a terminal, the command prints how to undo the deletion;\n"
+         "`firn logs` has the version's hash. Without a majority of the\n"
+         "voters, the command prints a warning; the version returns if the\n"
+         "node has missed its promotion.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -537,10 +536,11 @@ static const struct cmd images_subcommands[] = {
      .help =
          "Delete the versions of NAME on all nodes, except for the N highest,\n"
          "the latest, the current and the previous version of each channel,\n"
-         "those that VMs use, and the bases of registered overlays. If the\n"
-         "channels cannot be read, the command deletes nothing and fails.\n"
-         "Each version is listed with the action and its reason; -q lists\n"
-         "only the deleted versions.\n"
+         "those that VMs use, the bases of registered overlays, and those\n"
+         "that a permanent host knew before it went offline. If the channels\n"
+         "cannot be read, the command deletes nothing and fails. Each version\n"
+         "is listed with the action and its reason; -q lists only the deleted\n"
+         "versions.\n"
          "\n"
          "  firn images keep debian --last 3 --dry-run",
      .options = keep_options,

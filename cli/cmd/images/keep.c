@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 
@@ -61,6 +62,9 @@ static void add_reason(const json_t *item, const char *reason, unsigned last,
     } else if (strcmp(reason, "overlay") == 0) {
         describe_overlays(item, names, sizeof names);
         snprintf(out + len, left, "%sthe base of %s", gap, names);
+    } else if (strcmp(reason, "unreported") == 0) {
+        snprintf(out + len, left, "%sa host that has not reported may use it",
+                 gap);
     } else if (strcmp(reason, "preload") == 0) {
         snprintf(out + len, left, "%spreloaded by a rollout", gap);
     } else {
@@ -120,40 +124,57 @@ static enum err print_versions(const struct cli *c, const json_t *response,
     return e;
 }
 
+/* Count the versions that stay only for this reason. `*first` receives the lowest one. */
+static size_t count_spared(const json_t *response, const char *reason,
+                           const json_t **first)
+{
+    const json_t *item;
+    size_t i, count = 0;
+
+    json_array_foreach(json_object_get(response, "items"), i, item)
+    {
+        const char *text = json_string_value(
+            json_array_get(json_object_get(item, "reasons"), 0));
+
+        if (text != NULL && strcmp(text, reason) == 0 && count++ == 0)
+            *first = item;
+    }
+    return count;
+}
+
 /* Warnings go to standard error even with --quiet and --json. */
 static void warn_about_unreported(const json_t *response)
 {
-    const json_t *node;
+    const json_t *node, *first;
     size_t i;
 
+    if (count_spared(response, "unreported", &first) == 0)
+        return;
     fflush(stdout);
     json_array_foreach(json_object_get(response, "unreported"), i, node)
     {
-        const char *name = api_str(node, "name");
-        const char *reason = api_str(node, "reason");
+        const char *name =
+            api_str(node, *api_str(node, "name") != '\0' ? "name" : "node");
 
-        cli_warn("%s %s, so its VMs may use versions that are not "
-                 "listed as in use.",
-                 *name != '\0' ? name : api_str(node, "node"),
-                 strcmp(reason, "offline") == 0 ? "is offline"
-                                                : "has not reported yet");
+        if (strcmp(api_str(node, "reason"), "offline") == 0)
+            cli_warn(
+                "%s is offline, so the versions that its VMs may use stay. If "
+                "it will not return, run `firn cluster remove %s`.",
+                name, shell_word(name).text);
+        else
+            cli_warn(
+                "%s has not reported which versions its VMs use, so all stay. "
+                "Run `firn doctor` on it.",
+                name);
     }
 }
 
 static void warn_about_unsigned(const json_t *response)
 {
-    const json_t *item, *first = NULL;
-    size_t i, count = 0;
+    const json_t *first = NULL;
+    size_t count = count_spared(response, "unsigned", &first);
     char more[32] = "";
 
-    json_array_foreach(json_object_get(response, "items"), i, item)
-    {
-        const char *reason = json_string_value(
-            json_array_get(json_object_get(item, "reasons"), 0));
-
-        if (reason != NULL && strcmp(reason, "unsigned") == 0 && count++ == 0)
-            first = item;
-    }
     if (count > 1)
         snprintf(more, sizeof more, " and %zu more", count - 1);
     if (count > 0)

@@ -133,7 +133,7 @@ static enum err delete_image(struct cli *c, const struct image_ref *ref,
     return api_call(c, "DELETE", path_text(&p), NULL, report, em);
 }
 
-/* A script gets a note only if more was deleted than it named. */
+/* Only a person gets the commands that undo the deletion. */
 static void print_report(const struct cli *c, const json_t *report)
 {
     const json_t *channels = json_object_get(report, "channels");
@@ -151,7 +151,7 @@ static void print_report(const struct cli *c, const json_t *report)
                      name, api_str(item, "channel"));
     }
     if (c->quiet || c->json || json_array_size(undo) == 0 ||
-        !(term_is_tty(stderr) || (is_version && json_array_size(channels) > 0)))
+        !term_is_tty(stderr))
         return;
     if (is_version)
         cli_note(c, "Deleted %s:%s.", name, version);

@@ -94,32 +94,19 @@ static json_t *format_policy(const struct catalogue *c, const struct image *im)
 }
 
 void removal_record(struct catalogue *c, const struct image *im,
-                    json_t *channels, json_t *refused,
-                    const struct channel_mover *by, const struct node_id *self)
+                    json_t *refused, const struct node_id *self)
 {
     const struct removal_id id = id_of(im);
     char key[CATALOGUE_KEY_MAX + 1], node[NODE_ID_HEX_SIZE];
-    char self_hex[NODE_ID_HEX_SIZE];
     json_t *value;
 
-    node_id_hex(&by->node, node);
-    node_id_hex(self, self_hex);
-    value = json_pack("{s:o, s:o*, s:O, s:O, s:s, s:[s, s, s, s]}", "image",
-                      format_image(im), "policy", format_policy(c, im),
-                      "channels", channels, "refused", refused, "node",
-                      self_hex, "by", by->kind, by->name, node, by->node_name);
+    node_id_hex(self, node);
+    value =
+        json_pack("{s:o, s:o*, s:O, s:s}", "image", format_image(im), "policy",
+                  format_policy(c, im), "refused", refused, "node", node);
     format_key(REMOVAL_KEY, &id, key);
     write_object(c, key, value, log_failure, NULL);
     json_decref(value);
-}
-
-void removal_delete_channel(struct catalogue *c, const char *name,
-                            const char *channel)
-{
-    char key[CATALOGUE_KEY_MAX + 1];
-
-    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", name, channel);
-    catalogue_delete_known(c, key, log_failure, NULL);
 }
 
 bool removal_next(const struct catalogue *c, size_t *it, struct removal_id *out)
@@ -218,32 +205,6 @@ const struct catalogue_record *catalogue_removal(const struct catalogue *c,
     const struct removal_id id = id_of(im);
 
     return find_record(c, &id);
-}
-
-static void parse_mover(json_t *json, struct channel_mover *out)
-{
-    const char *kind, *name, *node, *node_name;
-
-    *out = (struct channel_mover){0};
-    if (json_unpack(json, "[s, s, s, s]", &kind, &name, &node, &node_name) !=
-            0 ||
-        node_id_parse(node, &out->node, NULL) != ERR_OK)
-        return;
-    snprintf(out->kind, sizeof out->kind, "%s", kind);
-    snprintf(out->name, sizeof out->name, "%s", name);
-    snprintf(out->node_name, sizeof out->node_name, "%s", node_name);
-}
-
-bool removal_includes(struct catalogue *c, const struct removal_id *id,
-                      const char *channel, struct channel_mover *by)
-{
-    json_t *value = load_value(c, id);
-    bool is_included =
-        is_unmoved(c, id, json_object_get(value, "channels"), channel);
-
-    parse_mover(json_object_get(value, "by"), by);
-    json_decref(value);
-    return is_included;
 }
 
 bool removal_is_undone(const struct catalogue *c, const struct removal_id *id)

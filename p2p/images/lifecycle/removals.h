@@ -11,7 +11,6 @@
 #include <jansson.h>
 
 #include "images/catalogue.h"
-#include "images/channel_history.h"
 
 struct removal_id {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
@@ -19,16 +18,10 @@ struct removal_id {
 };
 
 /* Record the deletion of `im`. Call this in a turn of the catalogue's writes, before
- * catalogue_delete(). `channels` is borrowed, and maps the name of each channel that is to be deleted
- * to its revision. `refused` is the same for the channels that stay, and whose move to this version
- * the node refuses. `self` is this node. A failure is logged. */
+ * catalogue_delete(). `refused` is borrowed, and has the revision of each channel whose move to this
+ * version the node refuses. `self` is this node. A failure is logged. */
 void removal_record(struct catalogue *c, const struct image *im,
-                    json_t *channels, json_t *refused,
-                    const struct channel_mover *by, const struct node_id *self);
-/* Delete the entry of a channel, such that any move that this node has missed takes precedence. A
- * failure is logged. */
-void removal_delete_channel(struct catalogue *c, const char *name,
-                            const char *channel);
+                    json_t *refused, const struct node_id *self);
 
 /* Iterate over this node's records. Start with *it = 0. Returns false at the end. */
 bool removal_next(const struct catalogue *c, size_t *it,
@@ -37,9 +30,6 @@ bool removal_next(const struct catalogue *c, size_t *it,
  * move that the record lists does not count. Start with *it = 0. Returns NULL at the end. */
 const char *removal_next_channel(struct catalogue *c,
                                  const struct removal_id *id, size_t *it);
-/* Was the channel to be deleted, and has it not moved since? If so, `*by` receives who deleted it. */
-bool removal_includes(struct catalogue *c, const struct removal_id *id,
-                      const char *channel, struct channel_mover *by);
 /* Does the catalogue have the content again? */
 bool removal_is_undone(const struct catalogue *c, const struct removal_id *id);
 

@@ -1,7 +1,7 @@
 /* DELETE of a version or a channel.
  *
- *     read the channels from the leader -> delete one channel of the version, with a compare-and-set
- *         -> read them again ... -> delete the version
+ *     read the channels from the leader -> refuse if one names the version -> delete the version
+ *         -> delete its claim
  *
  * This node's own copy of the channels may be outdated. Without a majority, the node therefore
  * records the deletion, and settles it later; see server/fleet/rollout/settlement.h. */
@@ -15,9 +15,9 @@
 #include "images/lifecycle/removals.h"
 #include "images/overlays.h"
 #include "images/usage.h"
-#include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/fleet/import/version_claim.h"
 #include "server/fleet/modules.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/fleet/rollout/rules.h"
@@ -32,22 +32,21 @@ struct image_deletion_job {
     struct image_job image; /* `channel` is the target that is being deleted */
     bool is_forced, wants_report;
     /* ---- */
-    char channel[IMAGE_NAME_SIZE]; /* the one that is being deleted */
-    char version[IMAGE_NAME_SIZE]; /* of that channel */
-    bool is_channel_signed;
+    /* If the word is a channel: its version, and the version that the undo promotes first, or "". */
+    char version[IMAGE_NAME_SIZE], previous[IMAGE_NAME_SIZE];
+    bool is_channel_signed, has_rollout;
+    struct errmsg channels; /* the names of those that need the version */
+    size_t channels_len;
+    struct version_claim claim;
     bool had_doubt;
     bool is_unconfirmed; /* the current channels are unknown */
     bool has_content, is_content_signed, has_other_content;
     struct hash content;
     /* Strings: the options of `images add`, and the arguments of `images copies` or "". */
     json_t *metadata, *policy;
-    json_t *channels; /* the items of the report */
-    json_t *previous; /* by channel, the version that the undo promotes first */
 };
 
 /* ---- on the loop --------------------------------------------------------*/
-
-static void read_channels(struct image_deletion_job *del);
 
 /* Under a protected name, the stored version counts only while this node serves no other. */
 static const char *version_of(const struct image_channel *ch)
@@ -65,37 +64,28 @@ static void note_previous(struct image_deletion_job *del,
     struct channel_history h;
 
     channel_history_read(
-        slice_of_string(catalogue_channel_history(c, name, del->channel)), &h);
+        slice_of_string(catalogue_channel_history(c, name, del->image.word)),
+        &h);
     t = channel_history_previous(&h, current);
     if (t != NULL && catalogue_entry(c, name, t->version, &t->hash) != NULL)
-        (void)json_object_set_new(del->previous, del->channel,
-                                  json_string(t->version));
+        memcpy(del->previous, t->version, sizeof del->previous);
 }
 
-static void select_channel(struct image_deletion_job *del, const char *channel)
+static void delete_channel(struct image_deletion_job *del)
 {
-    const struct image_channel *ch = catalogue_get_channel(
-        del->image.job.daemon->fleet->images, del->image.name, channel);
+    struct image_job *job = &del->image;
+    const struct fleet *f = job->job.daemon->fleet;
+    const struct image_channel *ch =
+        catalogue_get_channel(f->images, job->name, job->word);
 
-    snprintf(del->channel, sizeof del->channel, "%s", channel);
     memcpy(del->version, version_of(ch), sizeof del->version);
     del->is_channel_signed = *ch->target.signature != '\0';
-    if (!node_channels_use_raft(del->image.job.daemon->fleet->channels))
+    del->has_rollout =
+        f->rollouts != NULL &&
+        rollout_rules_find(f->rollouts->rules, job->name, job->word) != NULL;
+    if (!node_channels_use_raft(f->channels))
         note_previous(del, &ch->target);
-}
-
-static void report_channel(struct image_deletion_job *del)
-{
-    const struct rollouts *r = del->image.job.daemon->fleet->rollouts;
-    bool has_rollout =
-        r != NULL &&
-        rollout_rules_find(r->rules, del->image.name, del->channel) != NULL;
-
-    del->channels = json_push(
-        del->channels,
-        json_pack("{s:s, s:o, s:b, s:o*}", "channel", del->channel, "version",
-                  json_text(del->version), "signed", del->is_channel_signed,
-                  "rollout", has_rollout ? json_true() : NULL));
+    image_set_channel(job);
 }
 
 /* Append an option unless its value is "". `*words` is NULL once memory has run out. */
@@ -195,36 +185,6 @@ static const char *next_dependent_channel(const struct image_deletion_job *del,
     return NULL;
 }
 
-static void on_channel_deleted(enum err e, void *arg)
-{
-    struct image_deletion_job *del = arg;
-    struct http_job *job = &del->image.job;
-
-    if (!job_is_open(job) || (e != ERR_OK && e != ERR_MISMATCH)) {
-        kv_describe_err(job, e, true);
-        job_finish(job, e);
-        return;
-    }
-    if (e == ERR_OK)
-        report_channel(del);
-    read_channels(del);
-}
-
-static void delete_dependent_channel(struct image_deletion_job *del,
-                                     const char *channel)
-{
-    struct image_job *job = &del->image;
-    const struct daemon *d = job->job.daemon;
-
-    select_channel(del, channel);
-    job->channel =
-        (struct channel_target){.revision = catalogue_agreed_revision(
-                                    d->fleet->images, job->name, channel)};
-    node_channels_set(d->fleet->channels, job->name, del->channel,
-                      image_get_mover(job), &job->channel, NULL,
-                      on_channel_deleted, del);
-}
-
 static void on_overlays_ended(enum err e, void *arg)
 {
     job_done(e == ERR_NOT_FOUND ? ERR_OK : e, arg);
@@ -269,52 +229,57 @@ static json_t *json_refused_moves(const struct image_job *job)
     return revisions;
 }
 
-/* A channel in Raft can be deleted only later. Otherwise the deletion of its entry yields to a move. */
-static void record_removal(struct image_deletion_job *del)
+static void record_removal(struct image_job *job)
 {
-    struct image_job *job = &del->image;
     const struct daemon *d = job->job.daemon;
-    json_t *pending = json_object(), *refused = json_refused_moves(job);
+    json_t *refused = json_refused_moves(job);
     const struct image *im;
-    const char *channel;
 
-    for (size_t it = 0; (channel = next_dependent_channel(del, &it)) != NULL;) {
-        select_channel(del, channel);
-        report_channel(del);
-        (void)json_object_del(refused, channel);
-        if (node_channels_use_raft(d->fleet->channels))
-            (void)json_object_set_new(
-                pending, channel,
-                json_u64(catalogue_agreed_revision(d->fleet->images, job->name,
-                                                   channel)));
-        else
-            removal_delete_channel(d->fleet->images, job->name, channel);
-    }
     for (size_t it = 0;
          (im = catalogue_next_content(d->fleet->images, job->name, job->word,
                                       &it)) != NULL;)
         if (!job->has_hash || hash_equal(&im->hash, &job->hash))
-            removal_record(d->fleet->images, im, pending, refused,
-                           image_get_mover(job), &d->node->key.id);
-    json_decref(pending);
+            removal_record(d->fleet->images, im, refused, &d->node->key.id);
     json_decref(refused);
+}
+
+/* Returns false after finishing the job. */
+static bool check_channels(struct image_deletion_job *del)
+{
+    const char *channel;
+
+    for (size_t it = 0; (channel = next_dependent_channel(del, &it)) != NULL;)
+        err_append(&del->channels, "%s%s", del->channels_len++ > 0 ? ", " : "",
+                   channel);
+    if (del->channels_len > 0)
+        job_finish(&del->image.job, ERR_CONFLICT);
+    return del->channels_len == 0;
+}
+
+static void on_version_deleted(enum err e, void *arg)
+{
+    struct image_deletion_job *del = arg;
+    struct image_job *job = &del->image;
+    catalogue_done_fn *next = del->is_forced ? end_overlays : job_done;
+
+    if (e == ERR_OK && job_is_open(&job->job) && !del->has_other_content &&
+        !del->is_unconfirmed)
+        version_claim_delete(&del->claim, job->job.daemon->fleet->kv, job->name,
+                             job->word, next, job);
+    else
+        next(e, job);
 }
 
 static void delete_version(struct image_deletion_job *del)
 {
     struct image_job *job = &del->image;
     const struct daemon *d = job->job.daemon;
-    const char *channel = NULL;
 
-    if (select_content(del) && !del->is_unconfirmed)
-        channel = next_dependent_channel(del, &(size_t){0});
-    else if (del->has_content)
-        record_removal(del);
-    if (channel != NULL) {
-        delete_dependent_channel(del, channel);
+    if (select_content(del) && !check_channels(del))
         return;
-    }
-    if (del->has_content && !del->has_other_content && !del->is_unconfirmed)
+    if (del->has_content && del->is_unconfirmed)
+        record_removal(job);
+    else if (del->has_content && !del->has_other_content)
         node_channels_note_deletion(d->fleet->channels, job->name, job->word);
     /* After the deletion, a member would claim the base, and thereby restore the doubt. */
     del->had_doubt =
@@ -322,8 +287,8 @@ static void delete_version(struct image_deletion_job *del)
         leases_release_doubts(d->fleet->leases, job->name, job->word,
                               job->has_hash ? &job->hash : NULL);
     catalogue_delete(d->fleet->images, job->name, job->word,
-                     job->has_hash ? &job->hash : NULL,
-                     del->is_forced ? end_overlays : job_done, job);
+                     job->has_hash ? &job->hash : NULL, on_version_deleted,
+                     del);
 }
 
 static void on_turn(enum err e, void *arg)
@@ -341,13 +306,10 @@ static void on_turn(enum err e, void *arg)
         catalogue_check_channel(c, job->name, job->word, NULL) == ERR_OK &&
         (!job->has_hash ||
          catalogue_find(c, job->name, job->word, &job->is_fixed) != NULL);
-    if (job->is_channel) {
-        select_channel(del, job->word);
-        report_channel(del);
-        image_set_channel(job);
-    } else if (image_check_version(job)) {
+    if (job->is_channel)
+        delete_channel(del);
+    else if (image_check_version(job))
         delete_version(del);
-    }
 }
 
 static void on_channels(enum err e, void *arg)
@@ -364,27 +326,19 @@ static void on_channels(enum err e, void *arg)
     }
 }
 
-static void read_channels(struct image_deletion_job *del)
-{
-    node_channels_refresh(del->image.job.daemon->fleet->channels,
-                          del->image.name, NULL, on_channels, del);
-}
-
 static void on_overlays(enum err e, void *arg)
 {
-    if (e == ERR_OK && job_is_open(arg))
-        read_channels(arg);
-    else
-        job_finish(arg, e);
+    struct image_job *job = arg;
+
+    if (!job_finish_early(&job->job, e))
+        node_channels_refresh(job->job.daemon->fleet->channels, job->name, NULL,
+                              on_channels, job);
 }
 
 static void delete_run(void *arg)
 {
-    struct image_deletion_job *del = arg;
-
-    del->channels = json_array();
-    del->previous = json_object();
-    overlays_refresh(del->image.job.daemon->fleet->overlays, on_overlays, del);
+    overlays_refresh(((struct http_job *)arg)->daemon->fleet->overlays,
+                     on_overlays, arg);
 }
 
 static void delete_release(void *arg)
@@ -393,54 +347,59 @@ static void delete_release(void *arg)
 
     json_decref(del->metadata);
     json_decref(del->policy);
-    json_decref(del->channels);
-    json_decref(del->previous);
     image_job_release(arg);
 }
 
 /* ---- http ---------------------------------------------------------------*/
 
 /* The names need no quotes, because a valid name has no character that a shell interprets. */
-static json_t *json_undo(const struct image_deletion_job *del)
+static json_t *json_channel_undo(const struct image_deletion_job *del)
+{
+    const char *steps[] = {del->previous, del->version};
+    json_t *commands = json_array();
+
+    for (size_t i = 0; i < 2; i++)
+        if (image_name_is_valid(steps[i]))
+            commands = json_push(
+                commands,
+                json_sprintf("firn images promote %s:%s %s%s", del->image.name,
+                             steps[i], del->image.word,
+                             del->is_channel_signed ? SIGN_OPTION : ""));
+    return commands;
+}
+
+static json_t *json_version_undo(const struct image_deletion_job *del)
 {
     const struct image_job *job = &del->image;
     char hash[HASH_TEXT_SIZE], version[IMAGE_NAME_SIZE];
-    json_t *commands = json_array(), *item;
-    size_t i;
+    json_t *commands = json_array();
 
+    if (!del->has_content)
+        return commands;
     hash_format(&del->content, hash);
     if (del->has_other_content) /* which now has the version's name */
         snprintf(version, sizeof version, "%.80s-%.12s", job->word, hash);
     else
-        memcpy(version, job->is_channel ? del->version : job->word,
-               sizeof version);
-    if (del->has_content)
-        commands = json_push(
-            commands,
-            json_sprintf("firn images add %s:%s %s%s%s", job->name, version,
-                         hash, json_string_value(del->metadata),
-                         del->is_content_signed ? SIGN_OPTION : ""));
-    if (del->has_content && json_string_length(del->policy) > 0)
+        memcpy(version, job->word, sizeof version);
+    commands = json_push(
+        commands, json_sprintf("firn images add %s:%s %s%s%s", job->name,
+                               version, hash, json_string_value(del->metadata),
+                               del->is_content_signed ? SIGN_OPTION : ""));
+    if (json_string_length(del->policy) > 0)
         commands = json_push(
             commands, json_sprintf("firn images copies %s:%s %s", job->name,
                                    version, json_string_value(del->policy)));
-    json_array_foreach(del->channels, i, item)
-    {
-        const char *channel =
-            json_string_value(json_object_get(item, "channel"));
-        const char *steps[] = {
-            json_string_value(json_object_get(del->previous, channel)),
-            version};
-        bool is_signed = json_is_true(json_object_get(item, "signed"));
-
-        for (size_t k = 0; k < 2; k++)
-            if (steps[k] != NULL && image_name_is_valid(steps[k]))
-                commands = json_push(
-                    commands, json_sprintf("firn images promote %s:%s %s%s",
-                                           job->name, steps[k], channel,
-                                           is_signed ? SIGN_OPTION : ""));
-    }
     return commands;
+}
+
+static json_t *json_deleted_channels(const struct image_deletion_job *del)
+{
+    if (!del->image.is_channel)
+        return json_array();
+    return json_pack("[{s:s, s:o, s:b, s:o*}]", "channel", del->image.word,
+                     "version", json_text(del->version), "signed",
+                     del->is_channel_signed, "rollout",
+                     del->has_rollout ? json_true() : NULL);
 }
 
 static json_t *json_deletion(const struct image_deletion_job *del)
@@ -449,11 +408,13 @@ static json_t *json_deletion(const struct image_deletion_job *del)
 
     if (del->has_content && (del->metadata == NULL || del->policy == NULL))
         return NULL;
-    return json_pack("{s:s, s:s?, s:o, s:O, s:o, s:b}", "name", job->name,
+    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:b}", "name", job->name,
                      "version", del->has_content ? job->word : NULL, "hash",
                      del->has_content ? json_hash(&del->content) : json_null(),
-                     "channels", del->channels, "undo", json_undo(del), "stale",
-                     del->is_unconfirmed);
+                     "channels", json_deleted_channels(del), "undo",
+                     job->is_channel ? json_channel_undo(del)
+                                     : json_version_undo(del),
+                     "stale", del->is_unconfirmed);
 }
 
 static void reply_deleted(struct call *c)
@@ -468,7 +429,13 @@ static void reply_deleted(struct call *c)
         log_info(LOG_IMAGES, "deleted %s:%s, whose hash is %s", job->name,
                  job->word, hash);
     }
-    if (job->job.err != ERR_OK)
+    if (job->job.err == ERR_CONFLICT && del->channels_len > 0)
+        reply_problem(
+            c, PROBLEM_IMAGE_PROMOTED,
+            "%s:%s was not deleted, because the channel%s %s point%s to it",
+            job->name, job->word, del->channels_len > 1 ? "s" : "",
+            del->channels.text, del->channels_len > 1 ? "" : "s");
+    else if (job->job.err != ERR_OK)
         image_reply_err(c, &job->job);
     else if (del->wants_report)
         reply_json(c, 200, json_deletion(del));

@@ -5,10 +5,15 @@
  *
  * Each version is judged directly before its deletion, so a VM that starts meanwhile keeps its
  * version. If the report of another node arrives too late, that node's lease still keeps the disk
- * readable. */
+ * readable.
+ *
+ * A host that is offline may have an overlay that it could not report, of any version that it knew.
+ * Those versions stay, while later ones are still deleted. An ephemeral host is not expected to return. */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "images/copies.h"
 #include "images/lifecycle/retention.h"
 #include "images/overlays.h"
@@ -18,6 +23,7 @@
 #include "server/api/routes.h"
 #include "server/findings/member_status.h"
 #include "server/fleet/holds/holds.h"
+#include "server/fleet/import/version_claim.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/modules.h"
 #include "server/fleet/rollout/channels.h"
@@ -26,6 +32,8 @@
 #include "server/http/reply.h"
 
 #define KEEP_MAX 100000
+/* Covers wrong clocks, and a host that other nodes could reach for longer than this one. */
+#define LAST_SEEN_MARGIN_MS 3600000
 
 /* In the job, the parameters are above the dashed line and the results below it. */
 
@@ -37,6 +45,9 @@ struct keep_job {
     /* ---- */
     struct retention_verdict verdict; /* the latest one */
     json_t *items, *unreported;
+    /* The hosts in `unreported` may know the versions that were added up to this time. */
+    uint64_t known_until_ms;
+    struct version_claim claim;
     json_t *histories;
     json_t *reasons, *channels, *previous_of; /* json_verdict() takes them */
     bool is_stale;
@@ -58,6 +69,22 @@ static void note_hold(const struct hold_query *q, const char *name,
         k->previous_of = json_push(k->previous_of, json_string(name));
 }
 
+static bool may_be_used_unreported(const struct keep_job *k)
+{
+    const struct catalogue *c = k->job.daemon->fleet->images;
+    char until[CLOCK_RFC3339_SIZE];
+    const struct image *im;
+
+    if (k->known_until_ms == 0 || k->known_until_ms == UINT64_MAX)
+        return k->known_until_ms != 0;
+    clock_rfc3339(k->known_until_ms, until);
+    for (size_t it = 0; (im = catalogue_next_content(
+                             c, k->name, k->verdict.version, &it)) != NULL;)
+        if (strcmp(im->added, until) <= 0)
+            return true;
+    return false;
+}
+
 static enum err find_reasons(struct keep_job *k)
 {
     static const char *const ranks[RETAIN_UNSIGNED + 1] = {
@@ -76,6 +103,8 @@ static enum err find_reasons(struct keep_job *k)
     if (!(holds_query(k->job.daemon->fleet->holds, &q) & BLOCKS_KEEP) &&
         k->verdict.reason == RETAIN_UNSIGNED)
         k->reasons = json_push(k->reasons, json_string("unsigned"));
+    if (json_array_size(k->reasons) == 0 && may_be_used_unreported(k))
+        k->reasons = json_push(k->reasons, json_string("unreported"));
     return q.err;
 }
 
@@ -146,37 +175,46 @@ static bool knows_enough(struct keep_job *k)
     return false;
 }
 
-static json_t *push_unreported(json_t *list, const struct daemon *d,
-                               const struct node_id *id, const char *reason)
+static void note_unreported(struct keep_job *k, const struct host *h,
+                            bool is_online)
 {
-    return json_push(
-        list, json_pack("{s:o, s:o, s:s}", "node", json_node_id(id), "name",
-                        json_text(hosts_name(d->hosts, id)), "reason", reason));
+    uint64_t until_ms = is_online || h->last_seen_ms == 0
+                            ? UINT64_MAX
+                            : h->last_seen_ms + LAST_SEEN_MARGIN_MS;
+
+    if (h->is_ephemeral)
+        return;
+    k->known_until_ms = max_u64(k->known_until_ms, until_ms);
+    k->unreported =
+        json_push(k->unreported,
+                  json_pack("{s:o, s:o, s:s}", "node", json_node_id(&h->id),
+                            "name", json_text(h->name), "reason",
+                            is_online ? "no_report" : "offline"));
 }
 
-/* The nodes whose use of images may be unknown. A consumer reports its use, but is never in the
- * roster. */
-static json_t *list_unreported(const struct daemon *d)
+/* Find the hosts whose use of images may be unknown. A consumer reports its use, but is never in the
+ * roster. ERR_NOMEM */
+static enum err find_unreported(struct keep_job *k)
 {
+    const struct daemon *d = k->job.daemon;
     const struct roster *r = &copies_survey(d->fleet->copies)->roster;
-    struct node *n = d->node;
     const struct cluster_member *m;
-    json_t *list = json_array();
+    struct host h;
 
+    k->unreported = json_array();
     survey_nodes(copies_survey(d->fleet->copies));
-    for (size_t i = 0; i < r->len; i++)
+    for (size_t i = 0; i < r->len; i++) {
+        h = hosts_get(d->hosts, &r->nodes[i].id);
         if (!r->status[i].is_online)
-            list = push_unreported(list, d, &r->nodes[i].id, "offline");
-    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;) {
-        struct host h = hosts_get(d->hosts, &m->id);
-
+            note_unreported(k, &h, false);
+    }
+    for (size_t it = 0; (m = node_next_member(d->node, &it)) != NULL;) {
+        h = hosts_get(d->hosts, &m->id);
         if (roster_find(r, &h.id) == ROSTER_NONE && !h.is_self &&
             !(h.role == HOST_CONSUMER && h.is_reachable))
-            list = push_unreported(list, d, &h.id,
-                                   h.presence == HOST_ONLINE ? "no_report"
-                                                             : "offline");
+            note_unreported(k, &h, h.presence == HOST_ONLINE);
     }
-    return list;
+    return k->unreported != NULL ? ERR_OK : ERR_NOMEM;
 }
 
 /* An undo needs the hash, which the catalogue no longer has after the deletion. */
@@ -192,6 +230,19 @@ static void log_deletion(const struct keep_job *k)
         log_info(LOG_IMAGES, "deleting %s:%s, whose hash is %s", im->name,
                  im->version, hash);
     }
+}
+
+static void continue_job(enum err e, void *arg);
+
+static void on_version_deleted(enum err e, void *arg)
+{
+    struct keep_job *k = arg;
+
+    if (e == ERR_OK && job_is_open(&k->job))
+        version_claim_delete(&k->claim, k->job.daemon->fleet->kv, k->name,
+                             k->verdict.version, continue_job, k);
+    else
+        continue_job(e, k);
 }
 
 /* ERR_NOT_FOUND means that another client has deleted the version. */
@@ -215,7 +266,7 @@ static void continue_job(enum err e, void *arg)
         if (json_array_size(k->reasons) == 0 && !k->is_dry_run) {
             log_deletion(k);
             catalogue_delete(k->job.daemon->fleet->images, k->name,
-                             k->verdict.version, NULL, continue_job, k);
+                             k->verdict.version, NULL, on_version_deleted, k);
             return;
         }
     }
@@ -234,8 +285,8 @@ static void on_synced(enum err e, void *arg)
     }
     if (e == ERR_OK && !knows_enough(k))
         e = ERR_UNREACHABLE;
-    if (e == ERR_OK && (k->unreported = list_unreported(k->job.daemon)) == NULL)
-        e = ERR_NOMEM;
+    if (e == ERR_OK)
+        e = find_unreported(k);
     if (e != ERR_OK) {
         job_finish(&k->job, e);
         return;

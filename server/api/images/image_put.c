@@ -2,7 +2,7 @@
  *
  *     PUT of a file       upload.c stores it -> the blob is opened -> put_blob()
  *     PUT of a hash       the blob is opened -> put_blob()
- *     put_blob()          detects the format, writes the catalogue, keeps a replica
+ *     put_blob()          detects the format, claims a new version, writes the catalogue, keeps a replica
  *     PUT of a version    points a channel to that version
  *     PUT of an Image     a channel as above; an existing version like PATCH
  *     PATCH               changes the metadata in the catalogue, or adds a signature */
@@ -21,6 +21,7 @@
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/fleet/import/image_publish.h"
+#include "server/fleet/import/version_claim.h"
 #include "server/fleet/modules.h"
 #include "server/fleet/rollout/channels.h"
 #include "server/http/body.h"
@@ -31,14 +32,24 @@
 #define TEXT_MAX 1000 /* bytes of a description */
 #define LABELS_MAX 32
 
+/* The job that adds a version. */
+struct blob_put_job {
+    struct image_job put;
+    struct blob *blob; /* the job's reference, which prevents an eviction */
+    struct version_claim claim;
+};
+
 /* ---- on the loop --------------------------------------------------------*/
+
+static void put_run(void *arg);
 
 static void put_done(enum err e, void *arg)
 {
     struct image_job *put = arg;
 
     if (e != ERR_OK) {
-        job_finish(&put->job, e);
+        version_claim_cancel(&((struct blob_put_job *)put)->claim, e, job_done,
+                             put);
         return;
     }
     /* This may be the only copy, so it must outlast a failed attempt to keep it. */
@@ -46,6 +57,26 @@ static void put_done(enum err e, void *arg)
                      clock_wall_ms() + STORE_CACHE_SAFE_MS);
     copies_keep(put->job.daemon->fleet->copies, put->name, put->word,
                 &put->hash, job_done, put);
+}
+
+/* The claim has taken the job out of its turn, so the checks are repeated. */
+static void on_claimed(enum err e, void *arg)
+{
+    if (!job_finish_early(arg, e))
+        put_run(arg);
+}
+
+static void add_version(struct blob_put_job *job)
+{
+    struct image_job *put = &job->put;
+    const struct fleet *f = put->job.daemon->fleet;
+
+    if (version_claim_is_needed(&job->claim, f->images, put->name, put->word))
+        version_claim_take(&job->claim, f->kv, put->name, put->word, &put->hash,
+                           on_claimed, put);
+    else
+        catalogue_put(f->images, put->name, put->word, &put->hash, put->json,
+                      put_done, put);
 }
 
 static void put_synced(enum err e, void *arg)
@@ -63,8 +94,7 @@ static void put_synced(enum err e, void *arg)
         image_set_channel(put);
     else if (image_check_version(put) &&
              image_check_signature(put, &put->image))
-        catalogue_put(c, put->name, put->word, &put->hash, put->json, put_done,
-                      put);
+        add_version(arg);
 }
 
 static void put_run(void *arg)
@@ -386,11 +416,6 @@ static bool read_file(struct call *c, struct blob *b,
         reply_err(c, e, SUBJECT_BLOB, &em);
     return e == ERR_OK;
 }
-
-struct blob_put_job {
-    struct image_job put;
-    struct blob *blob; /* the job's reference, which prevents an eviction */
-};
 
 static void blob_put_release(void *arg)
 {

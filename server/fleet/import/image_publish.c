@@ -190,6 +190,16 @@ static void keep_replica(enum err e, void *arg)
                     set_policy, p);
 }
 
+static void on_version_put(enum err e, void *arg)
+{
+    struct image_publish *p = arg;
+
+    if (e != ERR_OK && !p->is_closed)
+        version_claim_cancel(&p->claim, e, keep_replica, p);
+    else
+        keep_replica(e, p);
+}
+
 /* The first origin stays, unless the new one has a signed checksum. */
 static bool keeps_origin(const struct image *im, const json_t *fresh)
 {
@@ -221,18 +231,27 @@ static enum err check_signature(struct image_publish *p)
 static void put_version(enum err e, void *arg)
 {
     struct image_publish *p = arg;
+    const struct import_request *rq = p->request;
     char *text = NULL;
 
+    if (e == ERR_EXISTS)
+        image_explain_taken(rq, e, &p->em);
     if (!may_continue(p, e) || !may_continue(p, check_signature(p)))
         return;
+    if (version_claim_is_needed(&p->claim, p->catalogue, rq->image,
+                                rq->version)) {
+        version_claim_take(&p->claim, p->kv, rq->image, rq->version, &p->hash,
+                           put_version, p);
+        return;
+    }
     if (keeps_origin(find_version(p), p->origin) ||
         json_object_set(p->metadata, "origin", p->origin) == 0)
         text = json_dumps(p->metadata, JSON_COMPACT);
     if (text == NULL)
         finish(ERR_NOMEM, p);
     else
-        catalogue_put(p->catalogue, p->request->image, p->request->version,
-                      &p->hash, text, keep_replica, p);
+        catalogue_put(p->catalogue, rq->image, rq->version, &p->hash, text,
+                      on_version_put, p);
     free(text);
 }
 

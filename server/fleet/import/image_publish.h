@@ -12,6 +12,7 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "images/image_format.h"
+#include "server/fleet/import/version_claim.h"
 
 struct blob;
 struct catalogue;
@@ -36,7 +37,8 @@ ERR_RESULT enum err image_describe(struct blob *b, enum image_format declared,
 
 /* In the caller's memory until `done` has run. */
 struct image_publish {
-    struct node *node; /* borrowed, like the next four */
+    struct node *node; /* borrowed, like the next five */
+    struct node_kv *kv;
     struct catalogue *catalogue;
     struct copies *copies;
     const struct import_request *request;
@@ -54,6 +56,7 @@ struct image_publish {
     struct work work; /* private, like the rest */
     struct blob *blob;
     json_t *metadata;
+    struct version_claim claim;
     enum err err;
 };
 

@@ -544,6 +544,7 @@ void import_publish(struct transfer_importer *i)
     }
     im->publish = (struct image_publish){
         .node = im->all->cfg.node,
+        .kv = im->all->cfg.kv,
         .catalogue = im->all->cfg.catalogue,
         .copies = im->all->cfg.copies,
         .request = &im->request,

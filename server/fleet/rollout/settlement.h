@@ -1,8 +1,6 @@
 /* Settles the deletions of versions that this node has made without a majority
- * (images/lifecycle/removals.h). Once the current channels are known:
- *
- *     a channel that the node knew, and that has not moved  ->  is deleted
- *     any other channel that names the content              ->  the version is added again
+ * (images/lifecycle/removals.h). Once the current channels are known, the version is added again if one
+ * of them names its content.
  *
  * Thread: the loop. */
 #pragma once

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 
 import { Client } from './cli.mjs';
+import { tree } from './iroh_wire.mjs';
 import { anonymousBytes, residentBytes } from './proc.mjs';
 import { guard, removeDir, tempDir } from './scope.mjs';
 import { sseEvents } from './sse.mjs';
@@ -374,6 +375,19 @@ export class Firnd extends Client {
   async addImage(ref, size = 100_000) {
     const bytes = randomBytes(size);
     const { hash } = await this.api('PUT', `/images/${ref.replace(':', '/')}`, { body: bytes });
+    return { ref, bytes, hash };
+  }
+
+  /** Like addImage(), but as 0.9.0 did: no other member fetches a replica unless the version gets a policy.
+   * The upload finds an entry without the mark of the default, and completes it.
+   * @param {string} ref @param {number | Buffer} [content] a size, or the bytes */
+  async addUnreplicatedImage(ref, content = 100_000) {
+    const bytes = typeof content === 'number' ? randomBytes(content) : content;
+    const path = ref.replace(':', '/');
+    const hash = tree(bytes).hash.toString('hex');
+    await this.api('PUT', `/docs/image-catalogue/entries/image/${path}/${hash}/`,
+      { body: JSON.stringify({ size: bytes.length, format: 'raw', added: new Date().toISOString(), node: this.id }) });
+    await this.api('PUT', `/images/${path}`, { body: bytes });
     return { ref, bytes, hash };
   }
 

@@ -20,6 +20,7 @@ const CHANNEL_READ_MS = 7000;
 const SIGNED = 'signed';
 
 const isConflict = (done) => /already exists|other content|different content/.test(done.err);
+const isPromoted = (done) => /was not deleted, because the channel/.test(done.err);
 
 class Version {
   /** Each content that a command has tried to add as this version. */
@@ -294,14 +295,13 @@ export class Images {
     const node = cluster.pick(draw, cluster.members);
     const version = draw.pick(left.length > 0 && draw.chance(0.7) ? left : this.required);
     if (!node || !version) return false;
-    const done = await cluster.run(node, ['images', 'rm', version.ref], this.accessTo(version, node));
-    if (done.code === 4) return true;
+    const { mayFail } = this.accessTo(version, node);
+    const mayBePromoted = this.#channelsOf(version.name)
+      .some(([, register]) => register.since(cluster.convergedAt).some((content) => content?.version === version));
+    const done = await cluster.run(node, ['images', 'rm', version.ref],
+      { mayFail: mayFail === true || ((result) => (mayBePromoted && isPromoted(result)) || (mayFail && mayFail(result))) });
+    if (done.code === 4 || isPromoted(done)) return true;
     this.#recordDeletion(version);
-    for (const [ref, register] of this.#channelsOf(version.name)) {
-      if (!register.possible.some((content) => content?.version === version)) continue;
-      if (!done.isOk || mentions(done.text, ref.split(':')[1])) register.write(null, false);
-      else register.unnamedIn = done.summary;
-    }
     return true;
   }
 
@@ -535,12 +535,9 @@ export class Images {
     if (!possible.includes(content) && !isDisputed) {
       const detail = `${ref} gives ${listed?.ref ?? 'nothing'} instead of ${possible.map(String).join(' or ')}`;
       if (listed) throw new Violation(2, 'a channel has moved by itself', detail);
-      cluster.report(register.unnamedIn
-        ? new Violation(1, '`images rm` deletes a channel without naming it', `${detail}; ${register.unnamedIn}`)
-        : new Violation(1, 'a channel has disappeared', detail));
+      cluster.report(new Violation(1, 'a channel has disappeared', detail));
       register.write(null, true);
     }
-    register.unnamedIn = undefined;
     const [reader, path] = [draw.pick(cluster.unlimited), cluster.newPath('out')];
     const get = ['images', 'get', ref, '-o', path];
     if (isDisputed) {
@@ -580,6 +577,7 @@ export class Images {
     if (this.versions.length === 0) return;
     for (const name of this.names) await cluster.run(node, ['images', 'copies', name, 'none'], { mayFail: true });
     await cluster.eventually(5, 'a version cannot be deleted', async () => {
+      for (const [ref] of this.#channelsOf()) await cluster.run(node, ['images', 'rm', ref], { mayFail: true });
       const refused = (await cluster.succeed(node, ['images', 'ls', '--refused'])).out.match(/^\S+/gm) ?? [];
       const refs = new Set([...(await this.#list()).map(({ ref }) => ref), ...refused]);
       if (refs.size > 0) assert.fail((await cluster.run(node, ['images', 'rm', ...refs], { mayFail: true })).summary);

@@ -188,11 +188,9 @@ const deleteImage = (name, version, hash) => call('DELETE', routes.image(name, v
 
 /** @type {(title: string, reports: Rest.ImageDeletion[]) => void} */
 function sayDeleted(title, reports) {
-  const channels = reports.flatMap((it) => it.version ? it.channels : []).map((it) => it.channel);
   const undo = reports.flatMap((it) => it.undo).join(' && ');
   const warning = reports.some((it) => it.stale) ? 'The node cannot reach a majority, so a channel may still point to it. ' : '';
-  say(`${title} was deleted${channels.length ? `, with the channel${channels.length > 1 ? 's' : ''} ${channels.join(', ')}` : ''}`,
-    undo && `${warning}To undo this, run: ${undo}`);
+  say(`${title} was deleted`, undo && `${warning}To undo this, run: ${undo}`);
 }
 
 /** @type {(im: Rest.Image, channel: string) => Promise<unknown>} */
@@ -204,13 +202,16 @@ export const deleteChannel = (im, channel) => confirmLoss({
 
 // ---- deleting ---------------------------------------------------------------
 
-/** Deletes one version, or all versions of an image. @param {Rest.Image[]} shown */
-export async function deleteVersions(shown) {
+/** Deletes one version, or with `isAll` an image with its channels. @param {Rest.Image[]} shown */
+export async function deleteVersions(shown, isAll = false) {
   // The page may show outdated channels and users.
   const versions = await readVersions(shown[0].name);
   const doomed = versions.filter((im) => shown.some((it) => it.version === im.version && it.hash === im.hash));
   const [first] = doomed;
   if (!first) throw new Error('It no longer exists.');
+  const channels = doomed.flatMap((im) => im.channels);
+  if (channels.length && !isAll)
+    throw new Error(`${refOf(first)} is the version of ${channels.join(', ')}. Move or delete each such channel first.`);
   const isOne = doomed.length === 1;
   const title = isOne ? refOf(first) : first.name;
   const hash = isOne && first.conflict ? first.hash : null;
@@ -219,7 +220,6 @@ export async function deleteVersions(shown) {
   const users = new Set([...readers.filter((it) => it.hash === first.hash),
     ...doomed.flatMap((im) => im.in_use)].map(nodeName));
   const overlays = doomed.flatMap(overlaysOf).map((it) => `${visible(it.use)} on ${nodeName(it)}`);
-  const channels = doomed.flatMap((im) => im.channels);
   await confirmLoss({
     title: `Delete ${title}?`, confirm: 'Delete',
     lost: html`<p>${hash ? 'This content of the version is' : isOne ? 'The version is' : `All ${doomed.length} versions are`} deleted
@@ -232,11 +232,12 @@ export async function deleteVersions(shown) {
     async run() {
       /** @type {Rest.ImageDeletion[]} */
       const reports = [];
-      await changeImages(inTurn(() => changeEach([...new Set(doomed.map((im) => im.version))], 'deleted',
+      await changeImages(inTurn(() => changeEach([...channels, ...new Set(doomed.map((im) => im.version))], 'deleted',
         // An earlier attempt may have deleted some of the versions.
-        async (version) => {
-          const report = await find(deleteImage(first.name, version, hash), 'image_not_found');
-          if (report) reports.push(report);
+        async (word) => {
+          const report = await find(deleteImage(first.name, word, hash), 'image_not_found');
+          // The undo must add the versions before it promotes them.
+          if (report) reports.unshift(report);
         })));
       go('images', doomed.length < versions.length ? first.name : '');
       sayDeleted(title, reports);
@@ -251,7 +252,7 @@ function KeepForm({ name }) {
     { keep_last: Math.max(1, Math.min(1000, parseInt(last, 10) || 1)), dry_run: 'true' }),
   undefined, {}, { isChange: false }), { keys: [last] });
   const doomed = plan.problem ? null : plan.data?.items.filter((it) => it.deleted).map((it) => it.version);
-  const silent = plan.data?.unreported.map(nodeName) ?? [];
+  const silent = plan.data?.items.some((it) => it.reasons.includes('unreported')) ? plan.data.unreported.map(nodeName) : [];
   return html`
     <${Field} label="Highest versions to keep" name="last" type="number" min="1" max="1000" required value=${last}
       onInput=${withText(setLast)} hint="Versions in use, and the current and previous version of each channel, are also kept. The rule is applied once." />
@@ -259,7 +260,7 @@ function KeepForm({ name }) {
     <div role="status">${doomed && (doomed.length
       ? html`<strong>Deleted on all nodes:</strong> ${someOf(doomed, 20)}` : 'No version would be deleted.')}</div>
     ${doomed?.[0] && html`<${Freed} name=${name} versions=${doomed} />`}
-    ${silent.length > 0 && html`<p>The use of images on ${someOf(silent)} is unknown, so a VM there may need a deleted version.</p>`}`;
+    ${silent.length > 0 && html`<p>The use of images on ${someOf(silent)} is unknown, so the versions that a VM there may need are kept.</p>`}`;
 }
 
 /** @param {string} name */

@@ -91,7 +91,7 @@ function Versions({ versions, shown }) {
     <${Card} title="Versions" className="image-versions" actions=${html`
       <${Button} kind="small" scope=${scope} onClick=${() => keepVersions(shown.name)}>Delete old versions<//>
       <${Menu} label=${`More for ${shown.name}`} items=${[
-        { label: 'Delete all versions…', scope, danger: true, doing: 'Deleting', run: () => deleteVersions(versions) }]} />`}>
+        { label: 'Delete all versions…', scope, danger: true, doing: 'Deleting', run: () => deleteVersions(versions, true) }]} />`}>
       <${Table} label="Versions" columns=${columns} rows=${showsAll ? all : few}
         keyOf=${(/** @type {Rest.Image} */ im) => im.version + im.hash} />
       ${few.length < all.length && html`<button type="button" class="link-button" onClick=${() => setShowsAll(!showsAll)}>
