@@ -202,7 +202,7 @@ test('lists are read page by page, and a repeated cursor is an error',
     const got = await fake.fails(['ls', '-q', '--state=complete'], code.failed,
       /the node sent the same page of a list twice/);
     assert.equal(got.out, `${'a'.repeat(64)}\n${'b'.repeat(64)}\n`);
-    assert.match(fake.requests[1].url, /state=complete.*cursor=x%26y/);
+    assert.match(fake.requests.at(-1).url, /state=complete.*cursor=x%26y/);
   });
 
 test('a transfer is followed over a broken stream, after the last event',

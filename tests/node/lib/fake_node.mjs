@@ -127,6 +127,9 @@ export async function fakeNode(scope, routes = {}) {
       return servePage(url.pathname, response, routes.readPage);
     const other = routes.other ? await routes.other(request, response, url) : null;
     if (other !== null) return other && answer(response, other);
+    // `firn get` asks whether a hash is that of a folder.
+    if (url.pathname === '/api/v1/resolve' && /^[0-9a-f]{64}$/.test(url.searchParams.get('what')))
+      return answer(response, { json: { matches: [] } });
     // What the page asks for on its own.
     if (url.pathname === '/livez') return answer(response, { type: 'text/plain', text: 'ok' });
     if (url.pathname === '/api/v1/session') return answer(response, { json: session });
