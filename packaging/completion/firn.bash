@@ -66,7 +66,7 @@ _firn()
         priority) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
         limits) kind=nothing; options=" --upload --download --priority --peer-upload --peer-download --exempt-local --slow-mode --slow-upload --slow-download --url --node --json --quiet --verbose --help " ;;
         schedule) kind=nothing; options=" --days --upload --download --remove --url --node --json --quiet --verbose --help " ;;
-        status) kind=nothing; options=" --all --url --node --json --quiet --verbose --help " ;;
+        status) kind=nothing; options=" --all --ready --url --node --json --quiet --verbose --help " ;;
         peers) kind=nothing; options=" --state --sort --url --node --json --quiet --verbose --help " ;;
         peer) kind=peers; options=" --url --node --json --quiet --verbose --help " ;;
         connect) kind=peers; options=" --timeout --url --node --json --quiet --verbose --help " ;;

@@ -204,7 +204,7 @@ test('the command that send prints downloads files and folders on another node',
     const got = await get(await send('kept'), '--keep');
     assert.equal(got.code, code.ok, got.err);
     assert.ok(!existsSync(join(to, 'kept')));
-    assert.equal((await get(got.out.trim(), '-o', '-')).bytes.length, 64, 'a list of two');
+    assert.equal((await get(got.out.trim(), '-o', '-')).out, 'kept');
   });
 
   await t.test('on a terminal the ticket of a blob gives a file, too', async () => {
