@@ -10,8 +10,6 @@ firn:
         birch:
         cedar:
       vars:
-        # About 80 % of a member's disk. Without it, cached uploads fill the disk.
-        firn_quota: 400GiB
         firn_password: "{{ vault_firn_password }}"
         firn_tokens:
           ci: ["images:read", "images:write", "configs:publish"]

@@ -314,7 +314,10 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await button('Forget /etc/nginx on atlas').click();
     await confirm('Forget');
     await row('Followers', 'atlas').waitFor({ state: 'detached' });
+    await report(atlas, { path: '/etc/running', revision: 1 });
+    await row('Followers', '/etc/running').waitFor();
     await button('Delete').click();
+    await dialog.getByText(/nginx is in use on .*atlas/).waitFor();
     await confirm('Delete');
     await page.getByText('No configurations yet').waitFor();
     await page.goBack();

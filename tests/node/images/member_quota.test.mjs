@@ -1,7 +1,6 @@
-// The quota of docs/release.md bounds the cache of the member that receives a job's uploads.
+// A quota bounds the cache of the member that receives a job's uploads.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -21,9 +20,7 @@ test('the members of the recommended deployment', async (t) => {
   const metric = async (name) => Number(String((await first.call('GET', '/metrics')).body).split('\n')
     .find((line) => line.startsWith(`${name} `)).split(' ').at(-1));
 
-  const guide = readFileSync(new URL('../../../docs/release.md', import.meta.url), 'utf8');
-  const [, command] = /^ {4}sudo firn (.*store\.quota=)\S+$/m.exec(guide);
-  for (const member of site.members) await member.succeed(`${command}${QUOTA}`.split(' '));
+  for (const member of site.members) await member.succeed(['config', 'set', `store.quota=${QUOTA}`]);
   await until('the quota applies', async () => await metric('firn_blob_store_quota_bytes') === QUOTA);
 
   await t.test('evict the uploads of deleted versions, and raise no warning', async () => {
