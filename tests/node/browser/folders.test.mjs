@@ -97,8 +97,8 @@ test('folders on the page', { skip: missing }, async (t) => {
       const entry = (name, more) => ({ name, fullPath: `/${name}`, ...more });
       const inside = [[entry('locked/key', { isFile: true, file: (_, fail) => fail(new Error('denied')) }),
         entry('locked/open', { isFile: true, file: (done) => done(new File(['text'], 'open')) })], []];
-      const folder = entry('locked', { isDirectory: true, createReader: () => ({ readEntries: (done) => done(inside.shift()) }) });
-      const dataTransfer = { types: ['Files'], files: [], items: [{ webkitGetAsEntry: () => folder }] };
+      const locked = entry('locked', { isDirectory: true, createReader: () => ({ readEntries: (done) => done(inside.shift()) }) });
+      const dataTransfer = { types: ['Files'], files: [], items: [{ webkitGetAsEntry: () => locked }] };
       document.querySelector('main').dispatchEvent(Object.assign(new Event('drop', { bubbles: true }), { dataTransfer }));
     });
     await page.locator('.upload[data-state=failed]', { hasText: /key cannot be read/ }).waitFor();
