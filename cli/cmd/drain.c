@@ -680,12 +680,12 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
 static enum err explain_unconfirmed(const char *name, const json_t *drain,
                                     struct errmsg *em)
 {
-    const char *remedy =
-        has_field(drain, "inventory", "offline")
-            ? "Start it, and repeat the command"
-        : has_field(drain, "inventory", "unsupported")
-            ? "Copy its files yourself"
-            : "Repeat the command when a majority of the voters is online";
+    const char *remedy = api_flag(drain, "stale")
+                             ? "Repeat the command when this node reaches a "
+                               "majority of the voters"
+                         : has_field(drain, "inventory", "offline")
+                             ? "Start it, and repeat the command"
+                             : "Copy its files yourself";
 
     warn_if_stale(drain);
     warn_if_uninspected(drain, name);

@@ -122,8 +122,12 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     const cedar = await fresh(tt, 'cedar', 'oslo');
     const { code } = await atlas.api('POST', '/cluster/invitations', { json: { ephemeral: true } });
     await cedar.succeed(['cluster', 'join', code]);
+    await cedar.addBytes(noise(100), { tag: 'scratch' });
+    await until('the member reports its file', async () =>
+      (await atlas.api('GET', `/cluster/members/${cedar.id}/drain`)).loss_count === 1);
     await page.reload();
     await choose(row(page, cedar), 'Demote…');
+    await shows(dialog(page), /the cluster loses:\s*tag scratch/);
     await press(dialog(page), 'Demote');
     await shows(row(page, cedar), 'consumer');
     await until('cedar is a consumer', async () => (await cedar.api('GET', '/node')).cluster.consumer);
