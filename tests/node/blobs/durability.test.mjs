@@ -30,7 +30,7 @@ const tagsOf = (node) => sql(node, 'SELECT name FROM tags');
 async function failReplica(t, disk, error, part) {
   const [source, host] = await Promise.all([startNode(t, { name: 'source' }), startOn(t, disk)]);
   await formCluster([source, host]);
-  const image = await source.addImage('os:1');
+  const image = await source.addUnreplicatedImage('os:1');
   await disk.failWrites({ containing: part === 'tree' ? treeOf(source, image) : markOf(image), error });
   await source.succeed(['images', 'copies', 'os:1', '2']);
   await host.untilLogged(/a flush to disk failed|cannot write/);

@@ -115,6 +115,7 @@ test('the page Images', { skip: missing }, async (t) => {
   const placement = '/images/debian/12/placement';
 
   await t.test('an upload becomes a version, with the command to boot it', async () => {
+    await barn.api('PATCH', '/limits', { json: { download_bytes_per_s: 20_000 } }); // for its replica in the next test
     await goTo(page, 'Images');
     await page.getByText('No images yet.').waitFor();
     await press('Add image');
@@ -129,7 +130,6 @@ test('the page Images', { skip: missing }, async (t) => {
   });
 
   await t.test('the grid follows a rollout on another node', async () => {
-    await barn.api('PATCH', '/limits', { json: { download_bytes_per_s: 20_000 } });
     await press('Change placement');
     await dialog.getByLabel('Placement').selectOption('all');
     await confirm('Save');
@@ -214,7 +214,7 @@ test('the page Images', { skip: missing }, async (t) => {
   });
 
   await t.test('deleting says what is lost', async () => {
-    await attic.api('PUT', '/images/debian/11', { body: 'an old disk' });
+    await attic.addUnreplicatedImage('debian:11', 11);
     await press('Delete old versions');
     await dialog.getByLabel('Highest versions to keep').fill('1');
     await dialog.getByText(/^Deleted on all nodes: 11$/).waitFor();
@@ -224,15 +224,18 @@ test('the page Images', { skip: missing }, async (t) => {
     assert.deepEqual((await attic.api('GET', '/images')).items.map((im) => im.version), ['12', '13']);
 
     await choose('debian:12', 'Delete…');
-    await dialog.getByText(/together with the channel stable/).waitFor();
+    await page.getByText('debian:12 is the version of stable. Move or delete each such channel first.').waitFor();
+    await attic.api('PUT', '/images/debian/stable', { json: { version: '13' } });
+    await choose('debian:12', 'Delete…');
     await dialog.getByText('Deleting frees nothing. A VM or a recent download keeps debian:12.').waitFor();
     await dialog.getByText(/read it in\s+the last day on attic/).waitFor();
     await confirm('Delete');
-    await page.getByText('debian:12 was deleted, with the channel stable').waitFor();
+    await page.getByText('debian:12 was deleted').waitFor();
     await page.getByText(new RegExp("run: firn images add debian:12 [0-9a-f]{64} --description 'Base system' && " +
-      "firn images copies debian:12 2 --spread '' --where site=barn && firn images promote debian:12 stable$")).waitFor();
+      "firn images copies debian:12 2 --spread '' --where site=barn$")).waitFor();
     await page.getByRole('link', { name: '12', exact: true }).waitFor({ state: 'detached' });
-    await choose('debian:13', 'Delete…');
+    await choose('debian', 'Delete all versions…');
+    await dialog.getByText(/together with the channel stable/).waitFor();
     await confirm('Delete');
     await page.getByText('No images yet.').waitFor();
     assertCalm(page);
@@ -314,7 +317,7 @@ test('the page Images', { skip: missing }, async (t) => {
     const evil = '<img src=x onerror=alert(1)>';
     let parent;
     for (const version of ['1', '2', '3']) {
-      const { hash } = await attic.addImage(`tree:${version}`, MIB);
+      const { hash } = await attic.addUnreplicatedImage(`tree:${version}`, MIB);
       if (parent) await attic.api('PATCH', `/images/tree/${version}`, { json: { parent } });
       parent = { name: 'tree', version, hash };
     }

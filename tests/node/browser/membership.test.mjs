@@ -39,7 +39,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(dialog(page), 'too old for this cluster');
     await assertAccessible(page);
 
-    const { hash } = await birch.addImage('alpine:3');
+    const { hash } = await birch.addUnreplicatedImage('alpine:3');
     await press(other, 'Join cluster');
     await join(other, 'hello');
     await shows(dialog(other), 'This is not an invitation');

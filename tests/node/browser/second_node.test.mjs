@@ -137,7 +137,7 @@ test('the second node', { skip: missing }, async (t) => {
   });
 
   await t.test('an offline member precedes its symptoms', async () => {
-    await atlas.addImage('lonely:1');
+    await atlas.addUnreplicatedImage('lonely:1');
     await until('birch knows the replica', async () => (await birch.api('GET', '/images?name=lonely')).items[0]?.replicas.online);
     await atlas.stop();
     await until('the image is unreadable', async () =>

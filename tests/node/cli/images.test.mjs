@@ -265,7 +265,8 @@ test('a conflict is shown, and ends when one side is deleted', async (t) => {
 });
 
 test('a deleted version disappears from all nodes', async () => {
-  await done('rm', 'alpine:3.9', 'alpine:3.1');
+  await refused(code.failed, /the channel old points to it/, 'rm', 'alpine:3.9');
+  await done('rm', 'alpine:old', 'alpine:3.9', 'alpine:3.1');
   await done('rm', 'alpine', '3.10');
   await until('on the other as well', async () =>
     !(await attic.cli(['images', 'ls', '-q'])).out.includes('alpine'));
@@ -280,7 +281,7 @@ test('images copies sets and lists the replicas', async () => {
   await done('add', 'spread:1', 'spread.raw');
   await until('the full members are known', async () =>
     rows(await done('copies', 'spread:1')).length === 3);
-  assert.equal(rows(await done('copies', 'spread:1', '-q')).length, 1);
+  await until('two have a replica', async () => rows(await done('copies', 'spread:1', '-q')).length === 2);
   await done('copies', 'spread:1', 'all');
   await until('each has a replica', async () =>
     rows(await done('copies', 'spread:1', '-q')).length === 3);

@@ -328,7 +328,8 @@ describe('in a cluster', () => {
 
   /** Add an image on atlas, and return its hash once all nodes list it. */
   async function addImage(name, size = 100_000) {
-    const [{ hash }] = await objects(atlas, ['images', 'add', name, file('disk', randomBytes(size))]);
+    const { hash, bytes } = await atlas.addUnreplicatedImage(name, size);
+    file('disk', bytes);
     for (const node of nodes)
       await until('the image is listed', async () =>
         (await rows(node, ['images', 'ls', '-q'])).includes(name));

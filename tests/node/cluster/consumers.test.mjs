@@ -79,7 +79,7 @@ describe('consumers', { concurrency: true }, () => {
     assert.equal((await a.call('GET', '/api/v1/nodes/atlas/api/v1/node', owner)).body.code, 'peer_is_self');
     assert.equal((await a.api('GET', '/nodes/worker/api/v1/node', owner)).id, worker.id);
 
-    await a.addImage('base:1');
+    await a.addUnreplicatedImage('base:1'); // which leaves no claim among the keys
     await configHelpers(t).put(a, 'web', { a: 'a' });
     for (const path of ['images/base/1/disk', 'configs/web'])
       await until(`the consumer serves ${path}`, async () => (await worker.call('GET', `/api/v1/${path}`)).status === 200);

@@ -74,7 +74,7 @@ describe('reinstalled hosts', { concurrency: true }, () => {
     const [member] = await startCluster(t, 1, { options: { args: QUICK } });
     const old = await startHost(t, 'web1');
     await admit(member, old);
-    await old.addImage('only:1');
+    await old.addUnreplicatedImage('only:1');
     await until('the member knows the last copy', async () =>
       JSON.stringify(await member.api('GET', `/cluster/members/${old.id}/drain`)).includes('"name":"only"'));
     await old.stop();

@@ -57,7 +57,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await a.succeed(['docs', 'policy', 'metadata', 'nothing']);
     const value = randomBytes(50_000);
     await b.api('PUT', '/docs/metadata/entries/large', { body: value });
-    const [pinned, base] = [await b.addImage('pinned:1'), await b.addImage('base:1')];
+    const [pinned, base] = [await b.addUnreplicatedImage('pinned:1'), await b.addUnreplicatedImage('base:1')];
     await b.succeed(['images', 'pin', 'pinned:1']);
     await until('the consumer knows the base', async () => (await consumer.call('GET', '/api/v1/images/base/1')).status === 200);
     await consumer.succeed(['images', 'overlay', 'base:1', join(dir, 'vm.qcow2')]);
@@ -156,7 +156,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     const [a, b] = members;
     const [consumer] = await startNodes(t, ['c'], { discovery: ['exchange'] });
     await admit(a, consumer, '--consumer');
-    const base = await a.addImage('base:1');
+    const base = await a.addUnreplicatedImage('base:1');
     await a.succeed(['images', 'copies', 'base:1', '2']);
     await until('the second replica is reported', async () => await hasReplica(b, base) && (await drainOf(b, a)).safe);
     await until('the consumer knows the base', async () => (await consumer.call('GET', '/api/v1/images/base/1')).status === 200);
@@ -185,7 +185,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     write(dir, 'album/removed', 'removed');
     await b.succeed(['add', join(dir, 'album')]);
     await b.succeed(['rm', '--force', (await b.addBytes(Buffer.from('removed'))).hash]);
-    const image = await b.addImage('precious:1', 500_000);
+    const image = await b.addUnreplicatedImage('precious:1', 500_000);
     await b.stop();
     flipBit(fileOf(b, image.hash), 100_000);
     await b.restart({ samePort: true });

@@ -189,7 +189,7 @@ test('a consumer is never a holder, and its response releases no replica', { ski
   assert.equal(await hasReplica(honest, image), false);
 
   // A file name is a match for the query that confirms a replica.
-  const only = await a.addImage('only:1');
+  const only = await a.addUnreplicatedImage('only:1');
   writeFileSync(join(honest.dir, 'image:only:1'), only.bytes);
   await honest.succeed(['add', join(honest.dir, 'image:only:1')]);
   const claim = `copy/only/1/${hostile.id}/`;
@@ -252,7 +252,7 @@ test('a consumer protects the base of its overlay with a lease', { skip }, async
   assert.match((await a.succeed(['cluster', 'drain', '--status', 'honest'])).err, /honest is a consumer, so .* not checked/);
 
   await honest.api('DELETE', `/overlays/${id}`);
-  await until('the base is deleted', async () => /^golden:1\tdeleted/m.test((await keep()).out));
+  await until('only the offline consumer spares the base', async () => /^golden:1\tkept\ta host that has not/m.test((await keep()).out));
   await until('the overlay is unregistered', async () =>
     (await honest.api('GET', '/overlays?name=golden')).items.length === 0);
 });
@@ -280,7 +280,7 @@ test('the overlays of a demoted member keep their bases until it unregisters the
   await until('only the second base is kept', async () => {
     const out = await plan();
     assert.match(out, /^older:2\tkeep/m);
-    return /^older:1\tdelete/m.test(out) && /^older:2\tkeep\t.*on the consumer retired$/m.test(out);
+    return /^older:1\tkeep\ta host that has not/m.test(out) && /^older:2\tkeep\t.*on the consumer retired$/m.test(out);
   });
   assert.deepEqual((await node.api('GET', '/overlays?name=older')).items.map(({ id }) => id), [ids[1]]);
   assert.match((await a.succeed(['images', 'rm', '--force', 'older:2'])).err, /overlays on these consumers: retired\./);
@@ -290,7 +290,7 @@ test('the overlays of a demoted member keep their bases until it unregisters the
 test('a demoted member keeps its images in the cluster, and can add none', { skip }, async () => {
   const [node] = await startNodes(scope, ['demoted'], { discovery: ['exchange'] });
   await admit(a, node);
-  const own = await node.addImage('own:1');
+  const own = await node.addUnreplicatedImage('own:1');
   const ownKey = `image/own/1/${own.hash}/`;
   await untilKey(a, CATALOGUE, `copy/own/1/${node.id}/`);
   assert.doesNotMatch((await a.succeed(['cluster', 'demote', 'demoted'])).err, /has no replica/);

@@ -39,7 +39,7 @@ test('a background rollout yields to other traffic, unless something waits for i
   const target = async () => (await hub.api('GET', '/images/os/stable/rollout')).targets[0];
   async function release(version) {
     const body = randomBytes(SIZE);
-    await hub.api('PUT', `/images/os/${version}`, { body });
+    await hub.addUnreplicatedImage(`os:${version}`, body);
     await hub.succeed(['images', 'promote', `os:${version}`, 'stable']);
     await until('the host yields', async () => /^host\tpending\t\d+ %, yielding/m.test((await rollout()).out));
     return body;

@@ -204,9 +204,9 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
   test('the node fetches the base first, also for a token that is limited to images', async (t) => {
     const { node: source, dir } = await startLab(t, { cluster: 'lab' });
     const node = await startWithNbd(t, { cluster: 'lab' });
+    await source.api('PATCH', '/limits', { json: { upload_bytes_per_s: 20_000 } });
     await node.connect(source.peer);
     await until('the base is listed', async () => await statusOf(node, 'base:1') === 200);
-    await source.api('PATCH', '/limits', { json: { upload_bytes_per_s: 20_000 } });
     const file = await newOverlay(node, dir, 'vm.qcow2');
     const withoutBase = `json:${JSON.stringify({ driver: 'qcow2', backing: null, file: { filename: file } })}`;
     await write(withoutBase, 'write -P 1 64k 64k');

@@ -194,7 +194,7 @@ test('an overlay can be made while the source is offline, and counts as a read',
 test('the first read of a disk waits for its offline holder', async (t) => {
   const [a, b] = await startWithSecret(t, 'a', 'b');
   await a.connect(b.peer);
-  await add(a, 'base/1', OLD);
+  await a.addUnreplicatedImage('base:1', OLD);
   await until('b knows the holder', async () =>
     (await b.api('GET', '/images/base/1/placement').catch(() => ({}))).online === 1);
   await a.stop();

@@ -44,7 +44,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     const [a, b, c] = nodes;
     await formAtLevel3(nodes);
     await untilAllKnown(nodes);
-    const [only, everywhere] = [await c.addImage('only:1'), await c.addImage('three:1')];
+    const [only, everywhere] = [await c.addUnreplicatedImage('only:1'), await c.addImage('three:1')];
     await c.succeed(['images', 'copies', 'three:1', '3']);
     await untilHolds(a, c, 2);
     await untilHolds(a, b, 1);
@@ -99,7 +99,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     await formAtLevel3(nodes);
     await untilAllKnown(nodes);
     await b.stop();
-    await c.addImage('new:1');
+    await c.addUnreplicatedImage('new:1');
     await untilHolds(a, c, 1);
     await c.stop();
     await b.restart({ samePort: true });
@@ -111,8 +111,8 @@ describe('members that leave', { concurrency: 4 }, () => {
     const nodes = await startNamed(t, 'abc');
     const [a, b, c] = nodes;
     await formAtLevel3(nodes);
-    await b.addImage('golden:1');
-    await c.addImage('silver:1');
+    await b.addUnreplicatedImage('golden:1');
+    await c.addUnreplicatedImage('silver:1');
     await untilHolds(a, b, 1);
     await untilHolds(a, c, 1);
     const typed = (node, args, input) =>

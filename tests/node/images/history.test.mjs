@@ -77,11 +77,12 @@ describe('the history of channels', { concurrency: 3 }, () => {
     await a.fails(ROLLBACK, code.notFound, /no version or channel/);
     await move(a, 1);
     await a.fails(ROLLBACK, code.failed, /no recorded previous version/);
+    await a.api('DELETE', '/images/os/stable');
     await a.api('DELETE', '/images/os/1');
-    await until('the deletion of the target is recorded', async () => (await movesOf(a)).startsWith('1> >1 '));
+    await until('the deletion of the channel is recorded', async () => (await movesOf(a)).startsWith('1> >1 '));
 
     await move(a, 4);
-    for (const last of [2, 3, 4]) await a.api('DELETE', `/images/os/${last}`);
+    for (const last of ['stable', 2, 3, 4]) await a.api('DELETE', `/images/os/${last}`);
     await until('the history is deleted with the image', async () =>
       (await a.api('GET', '/cluster/kv?prefix=firn/history/', asOwner(a))).items.length === 0);
   });
@@ -90,7 +91,7 @@ describe('the history of channels', { concurrency: 3 }, () => {
     const [a] = await startCluster(t, 2);
     const predict = async (version) => (await a.api('GET', `/images/os/${version}?channel=stable`)).warnings;
     const promote = async (version, ...flags) => (await a.succeed(['images', 'promote', `os:${version}`, 'stable', '-q', ...flags])).err;
-    await addVersions([a], 3);
+    for (const version of [1, 2, 3]) await a.addUnreplicatedImage(`os:${version}`, 100);
     await a.api('PUT', '/images/os/1/placement', { json: { replicas: 2 } });
     await until('both nodes have version 1', async () => (await a.api('GET', '/images/os/1/placement')).online === 2);
     assert.equal(await promote(1), '');
@@ -118,7 +119,7 @@ describe('the history of channels', { concurrency: 3 }, () => {
     }
   });
 
-  test('the deletion of a live channel is reported, and the printed commands restore it whole', async (t) => {
+  test('a live version is not deleted before its channel, and the reported commands restore it', async (t) => {
     const ci = newPublisher(t);
     const [node] = await startCluster(t, 1, { options: { args: [`--trust.publishers=${ci.entry()}`] } });
     const images = (...args) => node.succeed(['images', ...args]);
@@ -138,13 +139,20 @@ describe('the history of channels', { concurrency: 3 }, () => {
     await images('copies', 'os:2', '2', '--where', 'role=store');
     const before = await attributes();
 
-    const { err } = await images('rm', 'os:2');
-    assert.match(err, /warning: The rollout of os:stable has lost its channel[^]*blobs:read/);
+    for (const flags of [[], ['--force']])
+      await node.fails(['images', 'rm', 'os:2', ...flags], code.failed, /channel stable points to it[^]*images rm NAME:CHANNEL/);
+    const refusal = await node.call('DELETE', '/api/v1/images/os/2');
+    assert.deepEqual([refusal.status, refusal.body.code], [409, 'image_promoted']);
+    assert.deepEqual(await attributes(), before);
+
+    assert.match((await images('rm', 'os:stable')).err, /warning: The rollout of os:stable has lost its channel/);
+    const { undo } = await node.api('DELETE', '/images/os/2?report=true');
     await until('the node reports the deletion', async () => (await findings()).length > 0);
     assert.equal((await findings()).length, 1);
     assert.match((await node.cli(['doctor'])).out, /rollout os:stable was deleted/);
-    for (const [, command] of err.replaceAll('KEYFILE', ci.file).matchAll(/^ +firn images (.*)$/gm))
-      await images(...execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' }).split('\n').slice(0, -1));
+    for (const command of undo.map((line) => line.replace('KEYFILE', ci.file)))
+      await images(...execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' }).split('\n').slice(2, -1));
+    await images('promote', 'os:2', 'stable', '--sign', ci.file);
     assert.deepEqual(await attributes(), before);
     await until('the finding ends', async () => (await findings()).length === 0);
     assert.match((await keptBy(node))[0], /^1 previous/);
@@ -158,7 +166,7 @@ describe('the history of channels', { concurrency: 3 }, () => {
     for (let round = 0; round < 3; round++) {
       await addVersions([node], 2);
       await move(node, 1);
-      await node.succeed(['images', 'rm', 'os:1', 'os:2']);
+      await node.succeed(['images', 'rm', 'os:stable', 'os:1', 'os:2']);
       await until('the channel is cleared', async () =>
         !(await leader.api('GET', '/cluster/kv?prefix=firn/channels/', asOwner(leader))).items[0].value);
       // This write follows the record of the deletion, if the node writes one.
@@ -187,12 +195,10 @@ describe('the history of channels', { concurrency: 3 }, () => {
     const node = await startNode(t);
     const remove = async (word) => (await node.api('DELETE', `/images/os/${word}?report=true`)).undo;
     await addVersions([node], 2);
-    for (const word of ['2', 'stable']) {
-      for (const version of [1, 2]) await move(node, version);
-      for (const command of await remove(word)) await node.succeed(command.split(' ').slice(1));
-      await node.succeed([...ROLLBACK, '--from', '2']);
-      assert.equal(await versionOf(node), '1');
-    }
+    for (const version of [1, 2]) await move(node, version);
+    for (const command of await remove('stable')) await node.succeed(command.split(' ').slice(1));
+    await node.succeed([...ROLLBACK, '--from', '2']);
+    assert.equal(await versionOf(node), '1');
     const { hash } = await node.api('GET', '/images/os/2');
     await remove('2');
     await until('the log has the hash', () => node.log.includes(`deleted os:2, whose hash is ${hash}`));
@@ -276,12 +282,10 @@ describe('outdated nodes', { concurrency: 3 }, () => {
     await node.succeed(ROLLBACK);
     assert.deepEqual(await contentOf(node), tested.bytes);
 
-    // The channel does not pass to the other content, and the printed commands restore it.
-    const { err } = await leader.succeed(['images', 'rm', 'os:3', '--hash', tested.hash]);
-    assert.match(err, /^Deleted the channel os:stable\.$/m);
-    assert.equal((await leader.api('GET', '/images/os/3')).hash, untested.hash);
-    assert.equal((await leader.call('GET', '/api/v1/images/os/stable')).status, 404);
-    for (const [, command] of err.matchAll(/^ +firn (.*)$/gm)) await leader.succeed(command.split(' '));
+    // The channel protects only the promoted content.
+    await leader.fails(['images', 'rm', 'os:3', '--hash', tested.hash], code.failed, /channel stable points to it/);
+    const { undo } = await leader.api('DELETE', `/images/os/3?hash=${untested.hash}&report=true`);
+    assert.deepEqual(undo, [`firn images add os:3-${untested.hash.slice(0, 12)} ${untested.hash}`]);
     assert.deepEqual(await contentOf(leader), tested.bytes);
   });
 
@@ -296,9 +300,8 @@ describe('outdated nodes', { concurrency: 3 }, () => {
     await move(a, 2);
     await a.stop();
     await b.restart({ samePort: true });
-    assert.match((await b.succeed(['images', 'rm', 'os:1'])).err, UNCONFIRMED);
-    await b.addImage('os:1', 200);
-    await b.fails(['images', 'show', 'os:stable'], code.notFound, /stable/);
+    await b.fails(['images', 'rm', 'os:1'], code.failed, /channel stable points to it/);
+    assert.equal(await versionOf(b), '1');
     await a.restart({ samePort: true });
     await b.connect(a.peer);
     await until('the later move applies', async () => (await b.call('GET', '/api/v1/images/os/stable')).body.version === '2');
@@ -316,31 +319,25 @@ describe('outdated nodes', { concurrency: 3 }, () => {
       const promoted = await a.addImage('os:3', 20_000);
       await a.api('PATCH', '/images/os/3', { json: { description: 'tested' } });
       await move(a, 2);
-      await a.api('PUT', '/images/os/old', { json: { version: '2' } });
-      await until('b is current', async () => await listing(b) === '1= 2=old,stable 3=' &&
+      await until('b is current', async () => await listing(b) === '1= 2=stable 3=' &&
         (await b.api('GET', '/images/os/3')).description === 'tested' &&
         (await b.api('GET', '/images/os/1/placement')).items.length === 2);
-      // The entry of a channel can arrive before its key, whose revision shows that it has not moved.
-      await until('b has the keys', async () => kind === 'without' ||
-        (await b.call('GET', '/api/v1/cluster/kv/firn/channels/os/old?consistency=local')).status === 200);
       await b.stop();
       await a.succeed(['images', 'sign', 'os:3', '--sign', ci.file]);
       await move(a, 3);
       await a.stop();
 
       await b.restart({ samePort: true });
-      for (const { err } of await Promise.all([['os:1'], ['os:2'], ['os:3', '--force']].map((args) => b.succeed(['images', 'rm', ...args]))))
+      for (const { err } of await Promise.all([['os:1'], ['os:3', '--force']].map((args) => b.succeed(['images', 'rm', ...args]))))
         assert.match(err, UNCONFIRMED);
-      assert.equal(await listing(b), '');
+      assert.equal(await listing(b), '2=stable');
       await b.stopAndRestart({ samePort: true });
       await a.restart({ samePort: true });
       await rejoin();
       for (const node of [b, a]) {
-        await until('only the promoted version returns, with its signature', async () => await listing(node) === '3=stable' &&
+        await until('only the promoted version returns, with its signature', async () => await listing(node) === '2= 3=stable' &&
           (await node.api('GET', '/images/os/3')).signatures?.[0].key_id === ci.id);
         assert.equal((await node.api('GET', '/images/os/stable')).description, 'tested');
-        await until('the known channel is deleted', async () =>
-          !(await historyOf(node)).some((it) => it.channel === 'old' && it.version));
       }
       assert.ok(await hasReplica(a, promoted));
     });

@@ -55,7 +55,7 @@ test('keep, rm and prune agree with the listed holds of every kind', async (t) =
   assert.deepEqual(Object.keys(create), KINDS);
 
   for (const kind of KINDS) {
-    const image = await (kind === 'doubt' ? b : a).addImage(`${kind}:1`); // any member with a copy can become the holder
+    const image = await (kind === 'doubt' ? b : a).addUnreplicatedImage(`${kind}:1`); // any member with a copy can become the holder
     const isStored = async () => (await b.call('GET', `/api/v1/blobs/${image.hash}/status`)).body.state === 'complete';
     await a.addImage(`${kind}:2`, 10);
     for (const version of [1, 2])

@@ -43,12 +43,14 @@ test('an image that was added on one node is available by name on all nodes', as
   assert.equal((await listed(b, '?label=tier=live')).length, 0);
 
   const { body } = await get(b, 'debian/12.9');
-  assert.deepEqual([body.state, body.size, body.format, body.os],
-    ['absent', 1_000_000, 'raw', 'linux']);
+  assert.deepEqual([body.size, body.format, body.os], [1_000_000, 'raw', 'linux']);
   const disk = await b.call('GET', `${API}/debian/12.9/disk`,
     { headers: { range: 'bytes=500000-500099' } });
   assert.equal(disk.status, 206);
   assert.deepEqual(disk.body, bytes.subarray(500_000, 500_100));
+
+  await a.addUnreplicatedImage('remote:1');
+  assert.equal(await until('the other node lists it', async () => (await listed(b, '?name=remote'))[0]?.state), 'absent');
 });
 
 test('the content of a version never changes, and channels have no disk', { skip: lacking('sqlite3') }, async (t) => {
@@ -135,7 +137,7 @@ test('the boot profile of the first VM is fetched first for the next VM', async 
   const size = 20_000_000;
   const far = 10 * 2 ** 20; // read at boot
   const length = 8 * 2 ** 20;
-  const { body: { hash } } = await put(a, 'x/1', randomBytes(size));
+  const { hash } = await a.addUnreplicatedImage('x:1', size);
   await a.api('PUT', `/docs/image-catalogue/entries/boot/${hash}/`,
     { body: JSON.stringify({ groups: [far / 2 ** 14, length / 2 ** 14] }) });
   await b.api('PATCH', '/limits', { json: { download_bytes_per_s: 2_000_000 } });

@@ -31,6 +31,7 @@ const untilMetric = (node, name, value) =>
 async function addDisk(t, node) {
   const file = writeSparse(join(tempDir(t), 'disk'), SIZE, DATA);
   const { hash } = await node.addFile(file);
+  await node.listUnreplicated('disk:1', hash, SIZE);
   await node.api('PUT', '/images/disk/1', { json: { hash } });
   return { file, hash, bytes: readFileSync(file) };
 }

@@ -34,8 +34,8 @@ async function startLab(t, names) {
   const nodes = await Promise.all([...names].map((name) =>
     startWithNbd(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
   if (nodes.length > 1) await formCluster(nodes, 'lab');
-  const { hash } = await nodes[0].api('PUT', '/images/base/1', { body: BASE });
-  await nodes[0].addImage('base:2', 10);
+  const { hash } = await nodes[0].addUnreplicatedImage('base:1', BASE);
+  await nodes[0].addUnreplicatedImage('base:2', 10);
   for (const node of nodes)
     await until('the images are known', async () => (await node.api('GET', '/images')).items.length === 2);
   return { nodes, hash };

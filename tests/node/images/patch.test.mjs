@@ -51,7 +51,8 @@ test('patches', async (t) => {
   const base = Buffer.alloc(20 * MIB + 1000);
   for (const [at, size] of [[0, 2 * MIB], [3 * MIB + 4096, 100], [15 * MIB, 2 * MIB], [20 * MIB, 1000]])
     randomBytes(size).copy(base, at);
-  const debian = await a.api('PUT', '/images/debian/1', { body: base });
+  await a.addUnreplicatedImage('debian:1', base);
+  const debian = await a.api('GET', '/images/debian/1');
   const change = [['C', MIB], ['D', randomBytes(65536)], ['C', base.length - MIB - 65536], ['Z', MIB]];
 
   await t.test('records of any alignment and parents of any size give the exact bytes', async () => {

@@ -5,14 +5,38 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { startWithSecret } from '../lib/cluster.mjs';
+import { startCluster, startWithSecret } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { file as download, startOrigin } from '../lib/origin.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
-test('each of two simultaneous uploads gets its own hash or status 409', async (t) => {
+test('connected members accept only one content of a version, until it is deleted', async (t) => {
+  const origin = await startOrigin(t);
+  const nodes = await startCluster(t, 2, { options: { args: ['--import.allowed_hosts=127.0.0.1'], env: { no_proxy: '*' } } });
+  const [a, b] = nodes;
+  const put = async (node, version, body = randomBytes(4096)) => (await node.call('PUT', `/api/v1/images/web/${version}`, { body })).status;
+  const body = randomBytes(4096);
+  // Only the claim can refuse the second content, because b receives the entries without their values.
+  await b.api('PUT', '/docs/image-catalogue/policy', { json: { fetch: 'nothing' } });
+  for (let version = 1; version <= 3; version++)
+    assert.deepEqual((await Promise.all(nodes.map((node) => put(node, version)))).sort(), [201, 409]);
+  assert.equal(await put(a, 4, body), 201);
+  const url = origin.serve('/other.raw', download(Buffer.alloc(4096)));
+  await b.fails(['images', 'add', 'web:4', url], code.failed, /different content/);
+  assert.equal(await put(b, 4), 409);
+  assert.ok(await put(b, 4, body) < 300, 'a repeated job succeeds');
+
+  for (const remove of ['/images/web/5', '/images/web?keep_last=1']) {
+    await put(a, 6, body);
+    assert.equal(await put(a, 5), 201);
+    await a.api('DELETE', remove);
+  }
+  assert.equal(await put(a, 5), 201);
+});
+
+test('without a member list, each of two simultaneous uploads gets its own hash or status 409', async (t) => {
   const nodes = await startWithSecret(t, {}, {});
   await nodes[0].connect(nodes[1].peer);
   for (let version = 1; version <= 30; version++) {
@@ -25,7 +49,7 @@ test('each of two simultaneous uploads gets its own hash or status 409', async (
   }
 });
 
-test('each of two simultaneous imports prints its own hash or fails', async (t) => {
+test('without a member list, each of two simultaneous imports prints its own hash or fails', async (t) => {
   const origin = await startOrigin(t);
   const importer = { args: ['--import.allowed_hosts=127.0.0.1'], env: { no_proxy: '*' } };
   const nodes = await startWithSecret(t, importer, importer);

@@ -38,6 +38,7 @@ for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}
     const [name, bytes, file] = [randomUUID(), randomBytes(SIZE), join(tempDir(t), 'image')];
     writeFileSync(file, bytes);
     const [{ hash }] = await Promise.all(nodes.map((node) => node.addFile(file)));
+    await host.listUnreplicated(`${name}:1`, hash, SIZE);
     await host.api('PUT', `/images/${name}/1`, { json: { hash } });
     return { name, bytes, hash, vm: await NbdClient.open(t, host.socket, `${name}:1`) };
   }

@@ -139,7 +139,7 @@ describe('rollouts', { concurrency: 3 }, () => {
     await until('a host learns of the completion', async () => await hosts[0].metric('firn_rollouts{state="completed"}') > 0);
     assert.doesNotMatch(await hosts[0].output(['logs']), /web:stable: completed/, 'its time is unknown');
     for (const host of hosts) assert.deepEqual(await tagsOf(host), { current: second.hash, previous: first.hash });
-    assert.equal((await ci.api('GET', '/images/web/2/placement')).online, 1, 'a copy is no replica');
+    assert.equal((await ci.api('GET', '/images/web/2/placement?wait=30')).online, 2, 'a copy is no replica');
     assert.match(await hosts[0].output(['ls', '--why', second.hash]), /firn images rollout --remove web:stable/);
 
     // A rollback needs no download, so it works during a pause.
@@ -242,8 +242,9 @@ describe('rollouts', { concurrency: 3 }, () => {
 
     const job = await preload(2);
     await hub.fails(['images', 'promote', 'vm:2', 'stable', '--preload', '--timeout', '1s'], code.timeout, /paused/);
-    await images('keep', 'vm', '--last', '1');
-    assert.equal((await hub.call('GET', '/api/v1/images/vm/1')).status, 404);
+    // The offline hosts of other tests may spare a version that has no other reason to stay.
+    const { items } = await hub.api('DELETE', '/images/vm?keep_last=1');
+    assert.deepEqual(items.slice(0, 2).map(({ reasons }) => reasons.filter((it) => it !== 'unreported')), [[], ['preload']]);
     assert.equal((await status('vm')).release.hash, (await hub.api('GET', '/images/vm/2')).hash);
     job.kill('SIGKILL');
     await job.done;
@@ -310,7 +311,7 @@ describe('rollouts', { concurrency: 3 }, () => {
     assert.deepEqual(await downloads(host), []);
     await images('rollout', 'big:stable', '--resume');
     await untilDownloads(1);
-    await images('rm', 'big:1', '--force');
+    await images('rm', 'big:stable', 'big:1');
     await untilDownloads(0);
     await images('rollout', 'big:stable', '--remove');
     await hub.untilLogged(/rollout big:stable: replaced: The delivery of big:1 ended before/);
@@ -320,13 +321,14 @@ describe('rollouts', { concurrency: 3 }, () => {
     const member = await addMember(t, hub, { name: 'member', args: ['--node.labels=role=store'] });
     await addHost(t, 'edge', 'store');
     await member.succeed(['limits', '--download', '100kB/s']);
-    await hub.addImage('iso:1', 8 * MIB);
+    const image = await hub.addUnreplicatedImage('iso:1', 8 * MIB);
     await images('promote', 'iso:1', 'stable');
     const { err } = await images('copies', 'iso:stable', 'all', '--where', 'role=store');
     assert.match(err, /leaves out edge\.[^]*images rollout iso:CHANNEL[^]*iso:stable is iso:1 now/);
-    await until('the download runs', async () => (await downloads(member)).length === 1);
+    const isFetching = async () => (await downloads(member)).some(({ hash }) => hash === image.hash);
+    await until('the download runs', isFetching);
     await images('copies', 'iso:1', 'none');
-    await until('the download has stopped', async () => (await downloads(member)).length === 0);
+    await until('the download has stopped', async () => !await isFetching());
     assert.doesNotMatch((await images('copies', 'iso:1', '1')).err, /leaves out/);
     await images('copies', 'iso:1', 'none');
     await hub.api('DELETE', `/cluster/members/${member.id}`);

@@ -67,6 +67,23 @@ describe('replicas', TOGETHER, () => {
       await allHave(nodes, image);
     });
 
+  test('a version without a policy survives the loss of the member that added it', { skip: lacking('sqlite3') }, async (t) => {
+    const nodes = await startLab(t, 'abc', ['--images.grace=1s', LISTED]);
+    const [a, b, c] = nodes;
+    await untilVoters(nodes, 3);
+    const origin = await startOrigin(t);
+    origin.serve('/disk.raw', file(randomBytes(100_000)));
+    await untilEnded(a, await startImport(a, 'x/2', { url: `${origin.url}/disk.raw` }));
+    const image = await addImage(a, 'x:1');
+    await a.api('PATCH', '/images/x/1', { json: { description: 'an edit keeps the default' } });
+    for (const ref of ['x:1', 'x:2']) await counts(a, { ref }, 2);
+    const { replicas, wanted } = await placement(a, image);
+    assert.deepEqual([replicas, wanted, await hasReplica(a, image)], [null, 2, true]);
+    assert.match(await a.output(['images', 'show', 'x:1']), /^replicas\s+2 of 2$/m);
+    await a.stop();
+    await allHave([b, c], image);
+  });
+
   test('a removed file is noticed without the scrub, and not counted until it is back', { skip: lacking('sqlite3') },
     async (t) => {
       const [a, b] = await startLab(t, 'ab', ['--store.scrub_interval=0s']);
@@ -117,7 +134,7 @@ describe('replicas', TOGETHER, () => {
     await assertStays(y);
   });
 
-  test('without a policy the replicas stay, and holders without the labels are listed', { skip: lacking('sqlite3') },
+  test('without a policy two replicas stay, and holders without the labels are listed', { skip: lacking('sqlite3') },
     async (t) => {
       const nodes = await startLab(t, 'abc', ['--images.grace=1s']);
       const [a, b, c] = nodes;
@@ -129,17 +146,15 @@ describe('replicas', TOGETHER, () => {
       assert.match(err, /0 of 2 replicas.*3 nodes without the labels still hold the image/);
 
       await a.succeed(['images', 'copies', 'x:1', 'none']);
-      assert.deepEqual((await table(a, image)).match(/^[abc]\t.*/gm).sort(), [
-        'a\tyes\twithout a policy, existing replicas stay',
-        'b\tyes\tthe image was added here',
-        'c\tyes\twithout a policy, existing replicas stay']);
+      await until('two replicas are left', async () => (await holdersOf(nodes, image)).length === 2);
+      assert.match(await table(a, image), /^[ac]\tyes\tthis node keeps one of the two default replicas$/m);
       await a.succeed(['images', 'copies', 'x:1', '1']);
       await until('one replica is left', async () => (await holdersOf(nodes, image)).length === 1);
     });
 
   test('an offline holder is shown as offline, and is not used as a source', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
-    const image = await addImage(b, 'x:1');
+    const image = await b.addUnreplicatedImage('x:1');
     await until('the other node knows the replica', async () =>
       (await placement(a, image).catch(() => ({}))).online === 1);
     await replicate([a, b], 'common:1');
@@ -160,7 +175,7 @@ describe('replicas', TOGETHER, () => {
   test('a version that a consumer serves is not called unreadable', async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const consumer = await admit(a, await startNode(t), '--consumer');
-    const image = await addImage(b, 'x:1');
+    const image = await b.addUnreplicatedImage('x:1');
     const isReadOn = async (node) => (await node.call('GET', `/api/v1/blobs/${image.hash}?fetch=peers`)).status === 200;
     await until('the replica is known', async () => (await placement(a, image).catch(() => ({}))).online === 1);
     await until('the consumer has a copy', () => isReadOn(consumer));
@@ -174,8 +189,8 @@ describe('replicas', TOGETHER, () => {
   test('a pinned copy keeps a version readable, and doctor names all unreadable ones', async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const refs = ['p:1', 'p:2', 'p:3', 'p:4', 'p:5'];
-    const image = await addImage(b, refs[0]);
-    for (const ref of refs.slice(1)) await addImage(b, ref);
+    const image = await b.addUnreplicatedImage(refs[0]);
+    for (const ref of refs.slice(1)) await b.addUnreplicatedImage(ref);
     await until('the versions are known', async () => (await a.api('GET', '/images')).items.length === refs.length);
     await a.succeed(['images', 'pin', 'p:1']);
     await until('the pin is reported', async () => /^a\t.*pinned/m.test(await table(b, image)));
@@ -370,7 +385,7 @@ describe('replicas', TOGETHER, () => {
   test('a replica that was lost while its node was down is fetched again', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startLab(t, 'ab');
     const removed = await replicate([a, b], 'x:1');
-    const untagged = await addImage(b, 'y:1');
+    const untagged = await b.addUnreplicatedImage('y:1');
     await until('the other node knows the replica', async () =>
       (await placement(a, untagged).catch(() => ({}))).online === 1);
     await b.kill9();
@@ -485,7 +500,7 @@ describe('replicas', TOGETHER, () => {
   test('prefetch reaches all nodes, or only the named ones', { skip: lacking('sqlite3') }, async (t) => {
     const nodes = await startLab(t, 'abc');
     const [a, b, c] = nodes;
-    const [first, second] = [await addImage(a, 'x:1'), await addImage(a, 'x:2')];
+    const [first, second] = [await a.addUnreplicatedImage('x:1'), await a.addUnreplicatedImage('x:2')];
     await until('the nodes are connected', async () =>
       (await b.api('GET', '/nodes')).items.filter((n) => n.connected).length === 3 &&
       (await b.api('GET', '/images')).items.length === 2);

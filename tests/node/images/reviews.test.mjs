@@ -75,7 +75,7 @@ test('each kind of change has the result of a complete review, without causing o
   await a.addImage('base:4');
   await b.addImage('plain:1');
   await a.succeed(['images', 'copies', 'base:1', '3']);
-  await settles('a policy that cannot be met', { 'base:2': 1, 'base:4': 2, 'plain:1': 1 });
+  await settles('a policy that cannot be met', { 'base:2': 1, 'base:4': 2, 'plain:1': 2 });
   await a.succeed(['images', 'promote', 'base:2', 'stable']);
   await a.succeed(['images', 'copies', 'plain:1', '2']);
   await settles('a channel causes a demand', { 'base:2': 2, 'plain:1': 2 });

@@ -39,7 +39,7 @@ async function startRollout(t, ...args) {
   const [[member], host] = await Promise.all([startMembers(t, 'a'), startNode(t, { ...NODE, args: ['--node.labels=role=host', ...args] })]);
   await admit(member, host);
   await member.succeed(['images', 'rollout', 'os:stable', '--where', 'role=host']);
-  const promote = (version, size) => member.addImage(`os:${version}`, size)
+  const promote = (version, size) => member.addUnreplicatedImage(`os:${version}`, size)
     .then(({ ref }) => member.succeed(['images', 'promote', ref, 'stable']));
   return { member, host, promote };
 }
@@ -197,7 +197,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     await promote(1);
     await untilSlots(host, 'current');
     await promote(2);
-    await member.addImage('os:3');
+    await member.addUnreplicatedImage('os:3');
     await member.api('PATCH', '/images/os/stable/rollout', { json: { preload: '3' } });
     await untilSlots(host, 'current,preload,previous');
     const { items } = await host.api('GET', '/tags');
@@ -210,7 +210,7 @@ describe('safeguards', { concurrency: 4 }, () => {
 
   test('a preloaded copy keeps its tag until it has that of the current version', { skip: lacking('sqlite3') }, async (t) => {
     const { member, host } = await startRollout(t);
-    await member.addImage('os:1');
+    await member.addUnreplicatedImage('os:1');
     await member.api('PATCH', '/images/os/stable/rollout', { json: { preload: '1' } });
     await untilSlots(host, 'preload');
     // The host can neither restore a released tag nor set the next one.

@@ -146,7 +146,7 @@ describe('signed channels', { concurrency: 3 }, () => {
     const [member] = await startCluster(t, 1);
     await checkReplay(t, ci, member, await addMember(t, member, { args: trusting(ci) }));
     await until('only the channels, their histories and one signature remain', async () =>
-      /^firn_keys_stored\{owner="firn"\} 5$/m.test((await member.call('GET', '/metrics')).body));
+      (await member.api('GET', '/cluster/kv?prefix=firn/', asOwner(member))).items.length === 5);
   });
 
   test('a host refuses a replayed channel in a cluster without a member list', async (t) => {

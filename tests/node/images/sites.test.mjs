@@ -151,7 +151,10 @@ test('a cluster that began in one site comes to survive the loss of that site', 
   const far = [];
   for (const site of ['x', 'y']) far.push(await admit(a, await startNode(t, optionsOf(site))));
   await until('each site has one voter', async () => (await sites()).map(({ voters }) => voters).join() === '1,1,1');
-  await a.addImage('os:2', 11);
+  await a.addImage('spread:1', 12);
+  await until('the second default replica is in another site', async () => (await a.api('GET', '/images/spread/1/placement'))
+    .items.some(({ state, labels }) => state === 'kept' && labels.site !== 'home'));
+  await a.addUnreplicatedImage('os:2', 11);
   assert.match(await until('the new image has a replica', async () => /os:2/.test(await findings()) && findings()),
     /^warn: the loss of the site home would cost all replicas of \d images? \(.*os:2\)$/);
   assert.equal(await spreadAfter('os:1', '2'), null, 'an existing policy keeps its placement');

@@ -26,7 +26,7 @@ describe('unlisted images', { concurrency: true }, () => {
     await host.api('PATCH', '/images/os/added', { json: { description: 'two words' } });
     await host.api('POST', '/blobs?name=backup.raw', { body: os.twin.bytes });
     await member.api('PUT', '/images/os/common', { body: os.common.bytes });
-    const other = await member.addImage('os:taken');
+    const other = await member.addUnreplicatedImage('os:taken');
     const invitation = await member.quiet('cluster', 'invite');
 
     const { out, err } = await host.succeed(['cluster', 'join', invitation]);

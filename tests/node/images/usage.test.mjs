@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { formCluster, startWithSecret } from '../lib/cluster.mjs';
+import { admit, formCluster, startWithSecret } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { hasReplica, holdersOf, sql, stateOf } from '../lib/stored.mjs';
@@ -114,7 +114,7 @@ describe('images in use', { concurrency: 4 }, () => {
   test('eviction and prune skip content in use, even a part of a deleted version', { skip: lacking('sqlite3') }, async (t) => {
     const [a, b] = await startWithSecret(t, {}, { args: ['--store.quota=12MiB'] });
     await a.connect(b.peer);
-    const [used, unused] = [await a.addImage('base:1', 2 << 20), await a.addImage('other:1', 4 << 20)];
+    const [used, unused] = [await a.addUnreplicatedImage('base:1', 2 << 20), await a.addUnreplicatedImage('other:1', 4 << 20)];
     await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 2);
     const { id } = await b.api('POST', '/transfers', { json: { hash: used.hash, keep: 'cache', max_bps: 30_000 } });
     await until('b has a part', async () => (await b.api('GET', `/transfers/${id}`)).bytes_done > 0);
@@ -142,10 +142,10 @@ describe('images in use', { concurrency: 4 }, () => {
     for (const bytes = randomBytes(4 * MIB); images.length < 4;) {
       const ref = `os:${images.length + 1}`;
       randomBytes(4096).copy(bytes, MIB);
-      images.push({ ref, ...await a.api('PUT', pathOf({ ref }), { body: bytes }), bytes: Buffer.from(bytes) });
+      images.push(await a.addUnreplicatedImage(ref, Buffer.from(bytes)));
     }
     const [first, second, third, fourth] = images;
-    const large = await a.addImage('large:1', 7 * MIB);
+    const large = await a.addUnreplicatedImage('large:1', 7 * MIB);
     await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 5);
     const allocated = async () => (await b.api('GET', '/storage')).allocated;
     const fetch = async (json, state) => {
@@ -183,7 +183,7 @@ describe('images in use', { concurrency: 4 }, () => {
   test('a download waits while the cached base of another one is in its way', async (t) => {
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b', ['--store.quota=10MiB'])]);
     const images = [];
-    for (const ref of ['os:1', 'os:2', 'other:1']) images.push(await a.addImage(ref, 4 << 20));
+    for (const ref of ['os:1', 'os:2', 'other:1']) images.push(await a.addUnreplicatedImage(ref, 4 << 20));
     await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 3);
     const start = async ({ hash }, more) =>
       `/transfers/${(await b.api('POST', '/transfers', { json: { hash, keep: 'cache', ...more } })).id}`;
@@ -229,6 +229,34 @@ describe('images in use', { concurrency: 4 }, () => {
       assert.equal((await a.cli(['images', 'keep', ...args])).code, code.usage);
     assert.match((await a.succeed(['images', 'rm', 'base:3'])).err,
       /^Warning: base:3 is in use: VMs have it open on b\.\nThe version is removed/);
+  });
+
+  test('keep spares what an offline permanent host knew, and deletes later versions', async (t) => {
+    const [a] = await formLab([startNode(t, 'a')]);
+    const [host, ephemeral] = await Promise.all([startNode(t, 'host'), startNode(t, 'ephemeral')]);
+    await admit(a, host, '--consumer');
+    await admit(a, ephemeral, '--consumer', '--ephemeral');
+    const keep = () => a.succeed(['images', 'keep', 'base', '--last', '1']);
+    const untilUnreported = (names) => until(`[${names}] have not reported`, async () => names ===
+      `${(await a.api('DELETE', '/images/base?keep_last=1&dry_run=true')).unreported.map(({ name }) => name)}`);
+    await a.addImage('base:1', 10);
+    await untilUnreported('');
+    await Promise.all([ephemeral.stop(), host.stop()]);
+    for (const [version, minutes] of [[2, 50], [3, 70], [4, 1440]]) {
+      await a.api('PUT', `/docs/image-catalogue/entries/image/base/${version}/${randomBytes(32).toString('hex')}/`,
+        { body: JSON.stringify({ size: 10, format: 'raw', added: new Date(Date.now() + minutes * 60_000).toISOString() }) });
+    }
+    await untilUnreported('host');
+    const { out, err } = await keep();
+    assert.deepEqual(lines(out), [
+      'base:1\tkept\ta host that has not reported may use it',
+      'base:2\tkept\ta host that has not reported may use it',
+      'base:3\tdeleted\tolder, without a channel, and not in use',
+      'base:4\tkept\tthe last version']);
+    assert.match(err, /host is offline.*`firn cluster remove host`/);
+
+    await a.succeed(['cluster', 'remove', '--yes', 'host']);
+    await until('the removal frees the versions', async () => /^base:2\tdeleted/m.test((await keep()).out));
   });
 
   test('keep deletes nothing while the channels cannot be read', async (t) => {

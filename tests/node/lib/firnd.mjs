@@ -378,16 +378,20 @@ export class Firnd extends Client {
     return { ref, bytes, hash };
   }
 
-  /** Like addImage(), but as 0.9.0 did: no other member fetches a replica unless the version gets a policy.
-   * The upload finds an entry without the mark of the default, and completes it.
+  /** Write a version's entry without the mark of the default replicas, as 0.9.0 did. An addition of this content
+   * completes the entry, and no other member fetches a replica unless the version gets a policy. */
+  listUnreplicated(ref, hash, size) {
+    return this.api('PUT', `/docs/image-catalogue/entries/image/${ref.replace(':', '/')}/${hash}/`,
+      { body: JSON.stringify({ size, format: 'raw', added: new Date().toISOString(), node: this.id }) });
+  }
+
+  /** Like addImage(), for a test in which only this node may have the content.
    * @param {string} ref @param {number | Buffer} [content] a size, or the bytes */
   async addUnreplicatedImage(ref, content = 100_000) {
     const bytes = typeof content === 'number' ? randomBytes(content) : content;
-    const path = ref.replace(':', '/');
     const hash = tree(bytes).hash.toString('hex');
-    await this.api('PUT', `/docs/image-catalogue/entries/image/${path}/${hash}/`,
-      { body: JSON.stringify({ size: bytes.length, format: 'raw', added: new Date().toISOString(), node: this.id }) });
-    await this.api('PUT', `/images/${path}`, { body: bytes });
+    await this.listUnreplicated(ref, hash, bytes.length);
+    await this.api('PUT', `/images/${ref.replace(':', '/')}`, { body: bytes });
     return { ref, bytes, hash };
   }
 

@@ -186,7 +186,7 @@ test('a member whose disk is full can be drained', { skip: lacking('sqlite3') },
     const drain = (method) => successor.api(method, `/cluster/members/${full.id}/drain`);
     await formCluster([successor, full]);
     const { hash } = await full.addBytes(noise(400_000), { tag: 'dump' });
-    const image = await full.addImage('only:1');
+    const image = await full.addUnreplicatedImage('only:1');
     await until('the replica is reported', async () => (await storedEntries(successor, 'image-catalogue'))
       .some(({ key }) => String(key).startsWith('copy/')));
     await untilValuesStored(successor, 'image-catalogue');

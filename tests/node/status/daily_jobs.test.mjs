@@ -189,7 +189,7 @@ test('every member reports images and channels, but only to their readers', asyn
   await untilEvent(c, 'image', { news: 'added', version: '2' });
   await a.api('PATCH', '/images/os/2', { json: { os: 'linux' } });
   await untilEvent(c, 'image', { news: 'changed', version: '2' });
-  await a.api('DELETE', '/images/os/2');
+  for (const word of ['stable', '2']) await a.api('DELETE', `/images/os/${word}`);
   await untilEvent(c, 'image', { news: 'deleted', version: '2' });
   await untilEvent(c, 'channel', { news: 'deleted', channel: 'stable', previous: '2' });
   assert.deepEqual((await eventsOf(c, 'image')).filter((it) => it.version === '2').map((it) => it.news),

@@ -226,7 +226,7 @@ export const JOBS = [
   job('images prefetch web:1 --on birch', [member, versions(1)], { observe: filesOfBirch, awaits: /birch has/ }),
   job('images pin web:1', [versions(1)]),
   job('images unpin web:1', [versions(1), 'images pin web:1']),
-  job('images rm web:2', [channel]),
+  job('images rm web:3', [channel]),
   job('images rm web:stable', [channel]),
   job('images rm web:1 --force', [overlay]),
   job('images keep web --last 1', [cluster, versions(1, 2, 3, 4), stable(1), 'images overlay web:2 vm.qcow2']),
