@@ -739,8 +739,6 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
     uint64_t disk = api_u64(image, "virtual_size", size);
     char text[HUMAN_SIZE_ON_DISK], disk_text[HUMAN_SIZE], readers[200];
 
-    if (size == 0)
-        cli_warn("the image is empty, so no VM can start from it.");
     if (c->json)
         return cli_print_json(image);
     printf("%s:%s\n", api_str(image, "name"), api_str(image, "version"));

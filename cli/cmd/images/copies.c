@@ -147,9 +147,13 @@ enum err image_read_where(const struct opts *o, json_t *where,
         label_trim(key);
         len = strlen(equals + 1);
         value = text_trim(equals + 1, &len);
-        if (json_object_get(where, key) != NULL)
-            cli_warn("--where repeats the key %s, so %s replaces %s=%s.", key,
-                     text, key, api_str(where, key));
+        if (json_object_get(where, key) != NULL) {
+            err_set(em,
+                    "--where repeats the key %s, but a node has only one value "
+                    "of it; give all such nodes a common label",
+                    key);
+            return ERR_INVALID;
+        }
         if (json_object_set_new(where, key, json_stringn(value, len)) != 0) {
             err_set(em, "--where %s: the value is not UTF-8 text", text);
             return ERR_INVALID;

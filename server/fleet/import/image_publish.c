@@ -44,6 +44,11 @@ enum err image_describe(struct blob *b, enum image_format declared,
 
     if (e != ERR_OK)
         return e;
+    /* It would be a valid raw image, but is what a failed command leaves in a pipe. */
+    if (size == 0) {
+        err_set(em, "the file is empty; check the program that has written it");
+        return ERR_INVALID;
+    }
     if (declared != IMAGE_FORMAT_COUNT && declared != f.format) {
         image_explain_format(declared, f.format, em);
         return ERR_INVALID;

@@ -427,8 +427,8 @@ test('selectors, labels and durations say what was understood', async (t) => {
   assert.equal(await said('config', 'rm', '--label=site=Berlin', 'limits.upload'), '');
 
   assert.match(await said('images', 'add', 'os:1', join(cwd, file('os')), '--label', 'a=1 b=2'), /one label/);
-  assert.match(await said('images', 'copies', 'os:1', '1', '--where', 'site=bonn', '--where', 'site=Berlin'),
-    /site=Berlin replaces site=bonn[^]*did you mean site=berlin/);
+  assert.match(await said('images', 'copies', 'os:1', '1', '--where', 'site=Berlin'), /did you mean site=berlin/);
+  await node.fails(['images', 'copies', 'os:1', '1', '--where', 'site=bonn', '--where', 'site=berlin'], code.usage, /repeats the key site/);
   assert.match(await said('publish', 'web', join(cwd, 'os'), '--stages', 'Rack=a,100%'), /did you mean rack=a/);
   assert.match(await said('cluster', 'label', name, 'Site=berlin', 'a=1;b=2'), /one label[^]*differ only in case/);
 

@@ -93,14 +93,15 @@ describe('rollouts', { concurrency: 3 }, () => {
     assert.ok(readFileSync(fileOf(host, hash)).equals(readFileSync(fileOf(source, hash))));
   });
 
-  test('an empty image causes a warning, and blocks neither a rollout nor a drain', async (t) => {
+  test('an empty file is refused, and a stored empty image blocks neither a rollout nor a drain', async (t) => {
     const [other, source] = await startCluster(t, 2);
     await admit(source, await startNode(t), '--consumer');
     const file = join(tempDir(t), 'disk.raw');
     writeFileSync(file, '');
-    const { err } = await source.succeed(['images', 'add', 'os:1', file, '--copies', '2']);
-    assert.match(err, /warning: the image is empty/);
-    assert.doesNotMatch(err, /no second member/);
+    await source.fails(['images', 'add', 'os:1', file], code.failed, /the file is empty/);
+    await source.listUnreplicated('os:1', (await source.addFile(file)).hash, 0);
+    await source.succeed(['images', 'copies', 'os:1', '2']);
+    await source.api('GET', '/images/os/1/placement?wait=30');
     await source.succeed(['images', 'promote', 'os:1', 'stable']);
     await source.succeed(['images', 'rollout', 'os:stable', '--all', '--wait']);
     await source.succeed(['images', 'copies', 'os:1', '1']);

@@ -19,7 +19,8 @@ struct scene {
 
 struct outcome {
     struct assignment a;
-    char states[NODES_MAX + 1]; /* "." none, "K" kept, "W" wanted, "S" surplus */
+    char
+        states[NODES_MAX + 1]; /* "." none, "K" kept, "W" wanted, "S" surplus */
 };
 
 static void add_nodes(struct roster *r, const struct scene *s, bool is_late)
@@ -29,13 +30,13 @@ static void add_nodes(struct roster *r, const struct scene *s, bool is_late)
         char kind = s->nodes[i];
 
         roster_add(r,
-                   &(struct placement_node){
-                       .id = {{(uint8_t)(i + 1)}},
-                       .labels = s->sites == NULL     ? ""
-                                 : s->sites[i] == 'a' ? "site=a\n"
-                                                      : "site=b\n",
-                       .is_draining = kind == 'd',
-                       .is_ephemeral = kind == 'e'},
+                   &(struct placement_node){.id = {{(uint8_t)(i + 1)}},
+                                            .labels = s->sites == NULL ? ""
+                                                      : s->sites[i] == 'a'
+                                                          ? "site=a\n"
+                                                          : "site=b\n",
+                                            .is_draining = kind == 'd',
+                                            .is_ephemeral = kind == 'e'},
                    &(struct roster_status){
                        .is_online = kind != 'g' && !(is_late && kind == 'o'),
                        .is_full = kind == 'f'});
@@ -118,7 +119,8 @@ TEST(default_replicas, a_third_replica_is_surplus_unless_its_site_needs_it)
 
 static enum drain_state drain(const char *nodes, const char *holders)
 {
-    struct outcome o = assign((struct scene){.nodes = nodes, .holders = holders});
+    struct outcome o =
+        assign((struct scene){.nodes = nodes, .holders = holders});
 
     return assignment_drain_state(&o.a);
 }
