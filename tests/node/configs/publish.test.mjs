@@ -286,6 +286,9 @@ test('firn publish omits only the folders of followers, and makes links relative
     assert.match((await node.cli(['publish', 'sites', dir, '--exclude', name])).out, /^Revision 1 of sites already/);
     rmSync(join(dir, name));
   }
+  writeFileSync(join(dir, 'available/a\nb'), '');
+  const { body } = await node.call('PUT', '/api/v1/configs/sites', { body: execFileSync('tar', ['-c', '-C', dir, 'available']) });
+  assert.match(body.detail, /a\\x0ab cannot be published: the path has a control character/);
 });
 
 test('repeated rollbacks go further back, and a failure names only a revision that can help', async () => {
