@@ -121,6 +121,10 @@ test('verify and backup cover the files of a folder', async (t) => {
   const cwd = makeFolder(t, [...contents, contents[2], '']);
   const hash = await node.output(['add', '-q', 'many'], { cwd });
   assert.equal(await node.output(['verify', 'many'], { cwd }), `${hash}  ok`);
+  await node.fails(['verify', hash], code.failed, /blobs:read/, { env: { FIRN_TOKEN: await node.newToken('writer', 'blobs:write') } });
+  const nameless = await node.addBytes(randomBytes(64));
+  await node.api('PUT', '/tags/nameless', { json: { hash: nameless.hash, format: 'hash_seq' } });
+  await node.fails(['verify', 'nameless'], code.failed, /its files cannot be checked/);
 
   const backup = JSON.parse(await node.output(['backup', '--json', join(tempDir(t), 'backup')], { cwd }));
   assert.ok(backup.blobs > 8 && backup.bytes > 8 * 30_000, JSON.stringify(backup));

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, lchownSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync,
+import { chmodSync, existsSync, lchownSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync,
   truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
@@ -20,6 +20,7 @@ import { fileScope, guard, scoped, tempDir } from '../lib/scope.mjs';
 import { freePort } from '../lib/server.mjs';
 import { fileOf, flipBit, sql } from '../lib/stored.mjs';
 import { checkAlone, startMember } from '../lib/stored_cluster.mjs';
+import { until } from '../lib/wait.mjs';
 
 const AS_ROOT = { skip: process.getuid() !== 0 && 'needs root' };
 const SMALL = Buffer.from('the content of a small file');
@@ -277,6 +278,11 @@ test('a later backup replaces its damaged copy of a small file', async (t) => {
   await succeed(backUp);
   changeDigit(path);
   execFileSync('touch', ['-r', join(dir, 'cluster'), path]);
+  // Damage of a disk changes no time, so the file must not seem newer than the backup.
+  await until('firn.db has the later change time', () => {
+    chmodSync(join(backup, 'firn.db'), 0o600);
+    return statSync(join(backup, 'firn.db')).ctimeMs > statSync(path).ctimeMs;
+  });
   await succeed(backUp);
   assert.deepEqual(readFileSync(path), readFileSync(join(dir, 'cluster')));
   await succeed(args);

@@ -137,6 +137,7 @@ const drainOfBirch = async ({ atlas, nodes: { birch } }) =>
  *   input, env  for the command; `settings` are flags of its node
  *   onTerminal  the command runs on a terminal
  *   exit        the usual exit code; a job that usually fails must change nothing
+ *   mayExit     an exit code whose claim a fault makes true
  *   isIdle      the job usually succeeds without a change
  *   observe     returns further facts about the scene; `ignore` matches facts that differ between runs
  *   awaits      matches a change that may follow the end of the command
@@ -181,7 +182,7 @@ export const JOBS = [
   job('get site', [files, 'add site', write({ 'site/index': 'edited\n' })], { when: 'a file differs', exit: code.failed }),
   job('get $ticket -o copy --tag t', [other, files, save('ticket', 'birch: send -q site')]),
   job('get motd -o copy', [member, files, 'add motd', write({ motd: 'newer\n' }), 'birch: add motd'], { when: 'a member has a newer version' }),
-  job('backup copy', [keys, files, 'add motd'], { ignore: /^file copy\//, observe: filesOfBackup, mayPrint: /of them copied now|may lack the latest writes/ }),
+  job('backup copy', [keys, files, 'add motd'], { ignore: /^file copy\//, observe: filesOfBackup, mayPrint: /of them copied now/, mayExit: 5 }),
 
   job('cancel $transfer', transfer, ofTransfer),
   job('pause $transfer', transfer, ofTransfer),

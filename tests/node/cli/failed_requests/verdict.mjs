@@ -58,7 +58,7 @@ function judgeSuccess(job, usual, run) {
   ].filter(Boolean);
 }
 
-function judgeError(usual, run) {
+function judgeError(job, usual, run) {
   if (run.code === usual.code && messagesOf(run.err).at(-1) === messagesOf(usual.err).at(-1)) return [];
   // The command learns the outcome of a failed write only from a later write to the same resource.
   const isSuperseded = run.requests.slice(run.requests.indexOf(run.failing) + 1)
@@ -68,7 +68,7 @@ function judgeError(usual, run) {
   const isFalse = ([denial, contradiction]) => denial.test(run.err) && [...run.effect, ...doubtful].some((it) => contradiction.test(it));
   return [
     run.err === '' && 'an error without a message',
-    run.code in CLAIMS && `the exit code claims ${CLAIMS[run.code]}`,
+    run.code in CLAIMS && run.code !== job.mayExit && `the exit code claims ${CLAIMS[run.code]}`,
     ...DENIALS.filter(isFalse).map(([denial]) => `the error claims "${denial.exec(run.err)[0]}"`),
     doubtful.length > 0 && !ADMITS_DOUBT.test(run.err) && 'the error does not say that the outcome is unknown',
   ].filter(Boolean);
@@ -77,5 +77,5 @@ function judgeError(usual, run) {
 /** The objections to the exit code and the output of a run. */
 export function judgeReport(job, usual, run) {
   if (run.signal) return [`the command ends with ${run.signal}`];
-  return run.code === code.ok ? judgeSuccess(job, usual, run) : judgeError(usual, run);
+  return run.code === code.ok ? judgeSuccess(job, usual, run) : judgeError(job, usual, run);
 }
