@@ -16,6 +16,7 @@
 #include "base/minmax.h"
 #include "store/backup_names.h"
 #include "store/clone.h"
+#include "store/data_files.h"
 #include "store/files.h"
 #include "store/lock.h"
 #include "store/restore/restore_int.h"
@@ -154,6 +155,8 @@ static enum err copy_entries(struct tree_copy *c, int from, int to,
         else if ((S_ISDIR(st.st_mode) && depth < DEPTH_MAX) ||
                  may_be_link(path))
             e = copy_folder(c, from, to, ent->d_name, path, depth + 1);
+        else if (data_file_kind(path) == DATA_COPIED)
+            note_path(c, &c->w->r->damaged, path);
         else if (!S_ISSOCK(st.st_mode))
             note_path(c, &c->w->r->skipped, path);
     }

@@ -52,7 +52,7 @@ struct restore {
     struct backup_omissions damaged;
     /* Blobs that the node kept, but that were incomplete at the time of the backup. */
     struct backup_omissions incomplete;
-    /* Entries of `from` that are neither regular files nor directories, and are not restored. */
+    /* Other entries of `from` that are neither regular files nor directories, and are not restored. */
     struct backup_omissions skipped;
     /* Files of the operator in `from` that are not restored, because `to` has its own. */
     struct backup_omissions unlisted;
