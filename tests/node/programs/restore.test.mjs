@@ -242,7 +242,7 @@ const DAMAGE = {
   'a changed digit in the Raft member state': [(dir) => changeDigit(join(dir, 'raft/member')), 'raft/member'],
   'a truncated member list': [(dir) => truncateSync(join(dir, 'cluster'), 100), 'cluster'],
   'a missing member list': [(dir) => rmSync(join(dir, 'cluster')), 'cluster'],
-  'a link instead of a small file': [(dir) => symlinkSync('elsewhere', join(dir, 'http.key')), 'http.key'],
+  'a link instead of a small file': [(dir) => symlinkSync('key', join(dir, 'http.key')), 'http.key'],
   'missing keys of documents': [(dir) => rmSync(join(dir, 'keys'), { recursive: true }), 'keys/author, keys/doc-'],
   'zeros in the key of an author': [(dir) => zero(join(dir, 'keys/author')), 'keys/author'],
 };
