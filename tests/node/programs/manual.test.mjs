@@ -90,6 +90,7 @@ class Reader {
     for (const name of ['disk.img', 'disk-2.img', 'photos/1.jpg', 'photos/2.jpg'])
       write(at(`birch/${name}`), randomBytes(100_000));
     write(at('birch/motd.txt'), 'hello\n');
+    write(at('birch/.gitignore'), '*.img\n*.qcow2\n');
     for (const [name, size] of [['disk.qcow2', '8M'], ['debian.qcow2', '16M']])
       execFileSync('qemu-img', ['create', '-q', '-f', 'qcow2', at(`birch/${name}`), size]);
   }

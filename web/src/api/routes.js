@@ -97,7 +97,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(name: string) => Path<{ channels: Rest.ChannelHistory[] }>} imageHistory
  * @property {(name: string, version: string) => Path<Rest.Transfer>} imageImport
  * @property {(options?: Query) => Path<{ items: Rest.ResumableUpload[] }>} resumableImages
- * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean }[],
+ * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean, reasons: string[] }[],
  *   unreported: { node: string, name: string }[] }>} oldImages
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Placement, Rest.Placement | null>} placement
  * @property {(filter: Query) => Path<Page<Rest.Rollout>>} rollouts of images
