@@ -90,7 +90,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
   });
 
   await t.test('Remove and Leave name the images that would be lost', async () => {
-    await birch.api('PUT', '/images/debian/12', { body: noise(300_000) });
+    await birch.addUnreplicatedImage('debian:12', 300_000);
     await birch.succeed(['images', 'overlay', 'debian:12', `${tempDir(t)}/web.qcow2`]);
     await until('atlas knows the overlay', async () => (await atlas.api('GET', '/overlays')).items[0]?.path);
     for (const node of [atlas, birch])
