@@ -67,7 +67,8 @@ test('the content of a version never changes, and channels have no disk', { skip
   }
   const taken = await put(a, 'debian/stable', pattern(10));
   assert.equal(taken.body.code, 'image_word_taken');
-  assert.equal((await a.call('DELETE', `${API}/debian/12`)).status, 204);
+  for (const [word, status] of [['12', 409], ['stable', 204], ['12', 204]])
+    assert.equal((await a.call('DELETE', `${API}/debian/${word}`)).status, status);
   assert.equal((await get(a, 'debian/stable')).status, 404);
   await until('nothing keeps the file',
     async () => (await sql(a, 'SELECT name FROM tags')).length === 0);

@@ -106,8 +106,9 @@ describe('images in use', { concurrency: 4 }, () => {
     await seesUsers(a, image, 'c open');
     await c.stop();
     await seesUsers(a, image, '');
-    await until('keep warns', async () =>
-      /warning: c is offline, so its VMs may use/.test((await a.cli(
+    await a.addImage('base:2', 10);
+    await until('keep names the node, for which it spares the version', async () =>
+      /warning: c is offline, so the versions that its VMs may use stay/.test((await a.cli(
         ['images', 'keep', 'base', '--last', '1', '-q'])).err));
   });
 
