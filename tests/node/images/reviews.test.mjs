@@ -87,6 +87,7 @@ test('each kind of change has the result of a complete review, without causing o
   await until('the other entry wins the conflict', async () =>
     await a.metric('firn_images_unreadable') === BALLAST + 1);
   await remove('plain:1');
+  await remove('base:stable');
   await remove('base:1');
   await settles('the demand lapses', { 'base:4': 1 });
 
