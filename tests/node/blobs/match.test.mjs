@@ -42,8 +42,8 @@ async function prepareImage(t, { hasBase = true } = {}) {
   const [source, node] = await Promise.all([Firnd.start(t, options), Firnd.start(t, options)]);
   await source.connect(node.peer);
   if (hasBase) await node.addBytes(v1, { tag: 'v1' });
-  await source.api('PUT', '/images/x/1', { body: v1 });
-  const { hash } = await source.api('PUT', '/images/x/2', { body: v2 });
+  await source.addUnreplicatedImage('x:1', v1);
+  const { hash } = await source.addUnreplicatedImage('x:2', v2);
   await until('both versions are listed',
     async () => (await node.api('GET', '/images')).items.length === 2);
   return { source, node, hash };

@@ -45,6 +45,7 @@ async function copiesDuring(t, nodes, fetch) {
 async function addImage(version, readers = fleet) {
   const bytes = randomBytes(SIZE);
   const { hash } = await origin.addBytes(bytes);
+  await origin.listUnreplicated(`os:${version}`, hash, SIZE);
   await origin.api('PUT', `/images/os/${version}`, { json: { hash } });
   await until('all nodes list the image', async () => (await Promise.all(readers.map((node) =>
     node.call('GET', `/api/v1/images/os/${version}`)))).every(({ status }) => status === 200));

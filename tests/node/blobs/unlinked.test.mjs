@@ -109,7 +109,7 @@ test('members without a link', async (t) => {
   await t.test('a VM reads the disk of an unlinked member', async () => {
     const [asker, holder] = await farPair();
     const bytes = randomBytes(100_000);
-    await holder.api('PUT', '/images/debian/1', { body: bytes });
+    await holder.addUnreplicatedImage('debian:1', bytes);
     await until('the catalogue has the image',
       async () => (await asker.call('GET', '/api/v1/images/debian/1')).status === 200);
     assert.deepEqual((await asker.call('GET', '/api/v1/images/debian/1/disk')).body, bytes);
@@ -119,7 +119,7 @@ test('members without a link', async (t) => {
   await t.test('a replica on an unlinked member permits a deletion', async () => {
     const [first, second] = await farPair();
     const body = randomBytes(1000);
-    const { hash } = await first.api('PUT', '/images/alpine/1', { body });
+    const { hash } = await first.addUnreplicatedImage('alpine:1', body);
     await second.api('PUT', '/images/alpine/1', { body });
     const remove = async (node) => (await node.call('DELETE', `/api/v1/blobs/${hash}?force=true`)).status;
     await until('the other replica is confirmed', async () => await remove(first) === 204);
@@ -139,7 +139,7 @@ test('members without a link', async (t) => {
 
   await t.test('a search names the member that it could not reach', async () => {
     const [asker, dead] = await farPair();
-    const { hash } = await dead.api('PUT', '/images/solo/1', { body: randomBytes(1000) });
+    const { hash } = await dead.addUnreplicatedImage('solo:1', 1000);
     await until('the catalogue names the holder', async () =>
       (await asker.api('GET', '/images/solo/1/placement').catch(() => ({}))).online === 1);
     await dead.kill9();

@@ -31,7 +31,7 @@ const untilReported = (node, host, count) => until(`the loss report has ${count}
 
 async function addVersions(node, count) {
   const images = [];
-  for (let version = 1; version <= count; version++) images.push(await node.addImage(`base:${version}`));
+  for (let version = 1; version <= count; version++) images.push(await node.addUnreplicatedImage(`base:${version}`));
   return images;
 }
 
@@ -88,7 +88,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     await untilReported(a, host, 3);
 
     skipDays(2);
-    await a.addImage('other:1');
+    await a.addUnreplicatedImage('other:1');
     await untilRecorded(a, idle);
     await a.api('DELETE', '/images/base/3');
     await untilHolders(a, '3 on a,4 on a');
@@ -146,7 +146,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     const nodes = await Promise.all([...'ab'].map((name) => start(t, name)));
     const [a, b] = nodes;
     await formCluster(nodes);
-    const [base, temporary] = [await a.addImage('base:1'), await a.addImage('base:2'), await a.addImage('base:3')];
+    const [base, temporary] = [await a.addUnreplicatedImage('base:1'), await a.addUnreplicatedImage('base:2'), await a.addUnreplicatedImage('base:3')];
     await a.succeed(['images', 'copies', 'base:1', 'all']);
     await until('b has a replica', () => isStored(b, base));
     rmSync(await register(t, b, base));
@@ -197,7 +197,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     const [a, host] = await Promise.all([start(t, 'a'), start(t, 'host')]);
     await formCluster([a]);
     await admit(a, host, '--consumer');
-    const [base] = [await a.addImage('base:1'), await a.addImage('base:2')];
+    const [base] = [await a.addUnreplicatedImage('base:1'), await a.addUnreplicatedImage('base:2')];
     const file = await register(t, host, base);
     const leases = join(host.dir, 'disk-leases');
     await a.stop();
@@ -304,7 +304,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
   test('the base yields to a lack of space, after all cached files', async (t) => {
     const dir = tempDir(t);
     let a = await start(t, 'a', { dir });
-    const [base, cached] = [await a.addImage('base:1', MIB), await a.addImage('base:2', MIB), await a.addImage('base:3', 10)];
+    const [base, cached] = [await a.addUnreplicatedImage('base:1', MIB), await a.addUnreplicatedImage('base:2', MIB), await a.addUnreplicatedImage('base:3', 10)];
     rmSync(await register(t, a, base));
     await untilNoOverlay(a);
     await a.api('DELETE', '/images/base/1');
@@ -312,13 +312,13 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     await untilHolders(a, '1 on a');
     await formCluster([a]);
     await untilHolders(a, '1 on a');
-    await a.addImage('other:1', 2.5 * MIB);
+    await a.addUnreplicatedImage('other:1', 2.5 * MIB);
     await a.stop();
     // This eviction is due before the node has read its catalogue.
     a = await start(t, 'a', { dir, args: ['--store.quota=4MiB'] });
     await until('the cached file is evicted', async () => !await isStored(a, cached));
     assert.ok(await isStored(a, base));
-    await a.addImage('other:2', MIB);
+    await a.addUnreplicatedImage('other:2', MIB);
     await untilHolders(a, '');
     assert.ok(!await isStored(a, base));
   });

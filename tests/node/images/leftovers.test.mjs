@@ -123,7 +123,7 @@ test('a full member removes a fetched replica a day after the deletion', { skip:
   const { env, setHours } = shiftedClock(t);
   const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
   await formCluster([origin, holder]);
-  const images = [await origin.addImage('os:1'), await origin.addImage('os:2'), await origin.addImage('os:3')];
+  const images = [await origin.addUnreplicatedImage('os:1'), await origin.addUnreplicatedImage('os:2'), await origin.addUnreplicatedImage('os:3')];
   for (const image of images) await origin.api('PUT', `${pathOf(image)}/placement`, { json: { replicas: 'all' } });
   for (const image of images) await until('the holder has its replica', () => hasReplica(holder, image));
   // These keys fill the first page of the search for tombstones.
@@ -142,7 +142,7 @@ test('a full member removes a fetched replica a day after the deletion', { skip:
 // The first pass begins within a second of the start, or of the first sync.
 describe('a deletion that may not be final', { concurrency: true, skip: lacking('sqlite3') }, () => {
   async function replicate(origin, holder, ref) {
-    const image = await origin.addImage(ref);
+    const image = await origin.addUnreplicatedImage(ref);
     await origin.api('PUT', `${pathOf(image)}/placement`, { json: { replicas: 'all' } });
     await until('the holder has its replica', () => hasReplica(holder, image));
     return image;

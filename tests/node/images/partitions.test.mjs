@@ -25,7 +25,7 @@ test('a site that is cut off neither creates nor releases replicas', {
   const [origin] = nodes;
   for (const node of nodes.slice(1)) await origin.connect(node.peerInNetwork);
   const bytes = Buffer.alloc(200_000, pattern(251));
-  const { hash } = await origin.api('PUT', '/images/x/1', { body: bytes });
+  const { hash } = await origin.addUnreplicatedImage('x:1', bytes);
   const image = { ref: 'x:1', hash, bytes };
   // A node that does not know all others yet may fetch a replica that belongs elsewhere.
   for (const node of nodes) {

@@ -62,7 +62,7 @@ async function makeDoubtful(t, node) {
 describe('safeguards', { concurrency: 4 }, () => {
   test('a cached copy of a deleted base stays until the node of the overlay has fetched it', async (t) => {
     const [origin, host, cache] = await startMembers(t, 'abc');
-    const base = await origin.addImage('os:1');
+    const base = await origin.addUnreplicatedImage('os:1');
     await cache.fetch({ hash: base.hash, peers: [origin.peer], keep: 'cache' });
     await register(t, host);
     await until('the overlay is known', async () => (await cache.api('GET', '/overlays')).items.length === 1);
@@ -77,7 +77,7 @@ describe('safeguards', { concurrency: 4 }, () => {
 
   test('a former replica is held as a base before it has that tag', { skip: lacking('sqlite3') }, async (t) => {
     const node = await startNode(t);
-    const base = await node.addImage('os:1');
+    const base = await node.addUnreplicatedImage('os:1');
     await register(t, node);
     await rejectRows(node, 'tags', 'name', 'image-lease:%');
     await node.api('DELETE', '/images/os/1');
@@ -92,7 +92,7 @@ describe('safeguards', { concurrency: 4 }, () => {
 
   test('the base of a removed member keeps its tag until the doubt is written', { skip: lacking('sqlite3') }, async (t) => {
     const [node, host] = await startMembers(t, 'ab');
-    const base = await node.addImage('os:1');
+    const base = await node.addUnreplicatedImage('os:1');
     const tag = `/tags/image-lease:${base.hash}`;
     await register(t, host);
     await until('the overlay is known', async () => (await node.api('GET', '/overlays')).items[0]?.path);
@@ -105,14 +105,14 @@ describe('safeguards', { concurrency: 4 }, () => {
     assert.deepEqual(await doubtsOf(node), []);
     assert.ok(await survivesPrune(node, base));
     await allowRows(node);
-    await node.addImage('os:2'); // a change of the catalogue repeats the write
+    await node.addUnreplicatedImage('os:2'); // a change of the catalogue repeats the write
     await untilStatus(node, tag, 404);
     assert.ok(await survivesPrune(node, base));
   });
 
   test('all members spare a doubtful base while it has no fit holder', async (t) => {
     const nodes = await startMembers(t, 'ab');
-    const base = await nodes[0].addImage('os:1');
+    const base = await nodes[0].addUnreplicatedImage('os:1');
     await nodes[1].fetch({ hash: base.hash, peers: [nodes[0].peer], keep: 'cache' });
     for (const { id } of nodes) await nodes[0].api('PUT', `/cluster/members/${id}/drain`);
     await makeDoubtful(t, nodes[0]);
@@ -126,7 +126,7 @@ describe('safeguards', { concurrency: 4 }, () => {
 
   test('a damaged copy does not end a doubt', async (t) => {
     const node = await startNode(t);
-    const base = await node.addImage('os:1', MIB);
+    const base = await node.addUnreplicatedImage('os:1', MIB);
     await makeDoubtful(t, node);
     await until('the node is the holder', async () => (await doubtsOf(node))[0]?.holder);
     flipBit(fileOf(node, base.hash), 50_000);
@@ -141,7 +141,7 @@ describe('safeguards', { concurrency: 4 }, () => {
     const [a, b] = await startWithSecret(t, 'a', 'b');
     await a.connect(b.peer);
     await untilLinked(a, b);
-    for (const ref of ['os:1', 'os:2']) await b.addImage(ref);
+    for (const ref of ['os:1', 'os:2']) await b.addUnreplicatedImage(ref);
     const untilPlan = (pattern) => until(`keep responds with ${pattern}`, async () =>
       pattern.test(JSON.stringify((await a.call('DELETE', '/api/v1/images/os?keep_last=1&dry_run=true')).body)));
     await untilPlan(/"deleted":true/);

@@ -64,7 +64,7 @@ test('a cluster behind NAT forms, and finds itself again after all nodes restart
   await untilVoters([a, b], 1);
   await b.quiet('kv', 'set', 'key', 'value');
   await untilPrints(c, ['kv', 'get', 'key'], /value/);
-  const { hash, bytes } = await a.addImage('web:1');
+  const { hash, bytes } = await a.addUnreplicatedImage('web:1');
   await d.fetch({ hash, peers: [a.id] });
   assert.deepEqual(await d.getBytes(hash), bytes);
 

@@ -180,7 +180,7 @@ test('a log that the only other member cannot store', async (t) => {
 
 test('a replica whose download was cancelled', async (t) => {
   const [source] = await startCluster(t, 1);
-  const { hash } = await source.api('PUT', '/images/os/1', { body: randomBytes(4 << 20) });
+  const { hash } = await source.addUnreplicatedImage('os:1', 4 << 20);
   const target = await admit(source, await startNode(t, { name: 'cellar', args: ['--limits.download=16KiB'] }));
   await source.api('PUT', '/images/os/1/placement', { json: { replicas: 2 } });
   await until('the node reports the cancellation, and has not tried again yet', async () => {

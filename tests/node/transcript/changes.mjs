@@ -7,6 +7,15 @@ const PASSWD = 'echo only for this test | firn passwd';
 /** @type {import('./transcript.mjs').Change[]} */
 export const CHANGES = [
   {
+    reason: 'A new version without a policy gets two replicas.',
+    upgrade: 'Allow twice the space, or pass `--copies 1`.',
+    steps: {
+      'ivy: GET /images?brief=true': [0, 1].flatMap((i) =>
+        [`body.items.${i}.replicas.wanted: null -> 2`, `body.items.${i}.replicas.online: 1 -> 2`]),
+      'hazel: firn images show vm:3 | grep -v -e ^transferred -e ^saved': ['out loses ["replicas","1, without a policy"]'],
+    },
+  },
+  {
     reason: 'Every cluster uses all features, so the setting cluster.max_feature_level no longer exists.',
     upgrade: 'Remove it from the configuration file and the flags of each node, before you upgrade that node.',
     steps: {

@@ -508,7 +508,7 @@ async function restart({ laptop, job, atlas, hazel, ivy }) {
   await hazel.until('/overlays', ({ items }) => items.length === 0);
   await job.run('firn images rm vm:1');
   await laptop.until('/overlays?doubtful=true', ({ items }) => items[0]?.holder);
-  await laptop.run('firn images ls --doubtful', { ignored: columns(0) });
+  await laptop.run('firn images ls --doubtful', { ignored: columns(0, 3) }); // either replica can become the holder
   await laptop.run('firn docs ls -q image-catalogue | grep ^doubt/');
   for (const [node, client] of [[ivy, ivy], [atlas, laptop]]) {
     await client.prepare('date -u +%FT%T.%3NZ >stopped');

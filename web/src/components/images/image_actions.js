@@ -234,8 +234,8 @@ export async function deleteVersions(shown, isAll = false) {
       const reports = [];
       await changeImages(inTurn(() => changeEach([...channels, ...new Set(doomed.map((im) => im.version))], 'deleted',
         // An earlier attempt may have deleted some of the versions.
-        async (word) => {
-          const report = await find(deleteImage(first.name, word, hash), 'image_not_found');
+        async (target) => {
+          const report = await find(deleteImage(first.name, target, hash), 'image_not_found');
           // The undo must add the versions before it promotes them.
           if (report) reports.unshift(report);
         })));
