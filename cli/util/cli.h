@@ -88,7 +88,7 @@ ERR_RESULT enum err cli_each(struct cli *c, const struct opts *o, size_t from,
     X(USAGE, 2, "the command line is invalid; nothing was done")               \
     X(NO_NODE, 3, "no node responds at the URL")                               \
     X(NOT_FOUND, 4, "the file, image, node or key was not found")              \
-    X(MISMATCH, 5, "the content is damaged")                                   \
+    X(MISMATCH, 5, "the content is damaged or incomplete")                     \
     X(TIMEOUT, 6, "the operation timed out; a change may still take effect")   \
     X(CANCELLED, 7, "the operation was interrupted or cancelled")              \
     X(NOT_DELIVERED, 8, "the call of a service was not delivered")             \
