@@ -328,6 +328,7 @@ test('the page Images', { skip: missing }, async (t) => {
     await page.goto(attic.url('/#/images/tree'));
     await fact('Disk space', 'Deleting frees up to 2.00 MiB in total on 2 nodes.').waitFor();
     await fact('Signed by', 'unsigned').waitFor();
+    await attic.listUnreplicated('twin:1', parent.hash, MIB);
     await attic.api('PUT', '/images/twin/1', { json: { hash: parent.hash } });
     await fact('Disk space', 'up to 1.00 MiB in total on 1 node. tree:3 has the same content as twin:1.').waitFor();
     await fact('Parents', 'tree:2, from tree:1').getByRole('link', { name: 'tree:1' }).press('Enter');

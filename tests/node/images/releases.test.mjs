@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, admit, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { admit, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Deployment } from '../lib/deployment.mjs';
@@ -319,17 +319,18 @@ describe('rollouts', { concurrency: 3 }, () => {
   });
 
   test('the download of a replica stops when the policy changes', async (t) => {
-    const member = await addMember(t, hub, { name: 'member', args: ['--node.labels=role=store'] });
+    // A permanent member would be busy with the default replicas of the other tests.
+    const member = await startNode(t, { name: 'member', discovery: ['exchange'], args: ['--node.labels=role=store'] });
+    await admit(hub, member, '--ephemeral');
     await addHost(t, 'edge', 'store');
     await member.succeed(['limits', '--download', '100kB/s']);
-    const image = await hub.addUnreplicatedImage('iso:1', 8 * MIB);
+    await hub.addImage('iso:1', 8 * MIB);
     await images('promote', 'iso:1', 'stable');
     const { err } = await images('copies', 'iso:stable', 'all', '--where', 'role=store');
     assert.match(err, /leaves out edge\.[^]*images rollout iso:CHANNEL[^]*iso:stable is iso:1 now/);
-    const isFetching = async () => (await downloads(member)).some(({ hash }) => hash === image.hash);
-    await until('the download runs', isFetching);
+    await until('the download runs', async () => (await downloads(member)).length === 1);
     await images('copies', 'iso:1', 'none');
-    await until('the download has stopped', async () => !await isFetching());
+    await until('the download has stopped', async () => (await downloads(member)).length === 0);
     assert.doesNotMatch((await images('copies', 'iso:1', '1')).err, /leaves out/);
     await images('copies', 'iso:1', 'none');
     await hub.api('DELETE', `/cluster/members/${member.id}`);
