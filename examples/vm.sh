@@ -38,7 +38,8 @@ case $1 in
     ;;
 *)
     overlay=$2
-    [ -e "$overlay" ] || firn images overlay "$1" "$overlay"
+    # A failure can leave an overlay that does not protect its base.
+    [ -e "$overlay" ] || firn images overlay "$1" "$overlay" || { rm -f "$overlay" && exit 1; }
     shift 2
     ;;
 esac

@@ -27,6 +27,8 @@ const REMOVED = {
 const CHANGED = [
   // The default stays a week wherever the share of a document expired in 0.9.0.
   'POST /api/v1/docs/{doc}/share: body.expires_s is undefined when left out, not 604800',
+  // With a date, `curl -z` keeps an old value after a newer one has arrived late.
+  ...[200, 206].map((status) => `GET /api/v1/docs/{doc}/entries/{key}: the header Last-Modified of ${status} is gone`),
 ];
 
 const readReleased = (name) => readFileSync(releasedFile(LATEST, name), 'utf8');

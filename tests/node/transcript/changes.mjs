@@ -7,6 +7,19 @@ const PASSWD = 'echo only for this test | firn passwd';
 /** @type {import('./transcript.mjs').Change[]} */
 export const CHANGES = [
   {
+    reason: 'The client may have begun a download of the current version on another member, so the remembered one could give a mixture.',
+    upgrade: 'Resume at the immutable address, or start again.',
+    steps: {
+      'laptop: curl -fsSk --oauth2-bearer ${FIRN_TOKEN:-$METRICS_TOKEN} $FIRN_URL/api/v1/tags/dump/content -L -C - -o part && cksum part':
+        ['exit: 0 -> 22'],
+    },
+  },
+  {
+    reason: 'An empty prefix, as from an unset variable, must not empty a document.',
+    upgrade: 'Add --all.',
+    steps: { 'cedar: firn docs rm --prefix queue ""': ['exit: 0 -> 2'] },
+  },
+  {
     reason: 'A new version without a policy gets two replicas.',
     upgrade: 'Allow twice the space, or pass `--copies 1`.',
     steps: {

@@ -258,7 +258,8 @@ async function cleanUp({ birch, cedar }) {
   await cedar.run('firn prune --superseded | grep $SUPERSEDED');
   await cedar.request('GET /blobs/$SUPERSEDED/status', { expect: 404 });
   await cedar.run('firn docs set queue done/1 again && firn docs export queue');
-  await cedar.run('firn docs rm --prefix queue "" && firn docs ls queue');
+  await cedar.run('firn docs rm --prefix queue ""');
+  await cedar.run('firn docs rm --prefix --all queue "" 2>/dev/null; firn docs ls queue');
   await birch.until('/docs/queue/entries', ({ items }) => items.length === 0);
   await cedar.run('firn docs share -q --write metadata', { save: 'METADATA_TICKET' });
   await cedar.prepare('firn docs share -q metadata && firn shares --revoke metadata');
@@ -475,9 +476,11 @@ async function uploads({ laptop, job, ivy }) {
 }
 
 /** @param {Hosts} hosts */
-async function overlays({ laptop, job, birch, hazel }) {
+async function overlays({ laptop, job, atlas, birch, hazel }) {
   const listed = { converges, ignored: columns(0), unordered: ['out'] };
-  await job.prepare('for n in 1 2; do seq $n 3 90000 >disk; truncate -s 1M disk; firn images add vm:$n disk; done');
+  // Any replica can become the holder of a doubtful base, so only atlas gets one.
+  await atlas.prepare('firn cluster label atlas keeps=vm');
+  await job.prepare('for n in 1 2; do seq $n 3 90000 >disk; truncate -s 1M disk; firn images add vm:$n disk --copies 1 --where keeps=vm; done');
   await all([birch, hazel], (host) => host.until('/images?name=vm', ({ items }) => items.length === 2));
   await hazel.run('firn images overlay vm:1 vm.qcow2');
   await hazel.run('qemu-img convert -O raw vm.qcow2 vm.raw && cksum vm.raw');
@@ -508,7 +511,7 @@ async function restart({ laptop, job, atlas, hazel, ivy }) {
   await hazel.until('/overlays', ({ items }) => items.length === 0);
   await job.run('firn images rm vm:1');
   await laptop.until('/overlays?doubtful=true', ({ items }) => items[0]?.holder);
-  await laptop.run('firn images ls --doubtful', { ignored: columns(0, 3) }); // either replica can become the holder
+  await laptop.run('firn images ls --doubtful', { ignored: columns(0) });
   await laptop.run('firn docs ls -q image-catalogue | grep ^doubt/');
   for (const [node, client] of [[ivy, ivy], [atlas, laptop]]) {
     await client.prepare('date -u +%FT%T.%3NZ >stopped');
