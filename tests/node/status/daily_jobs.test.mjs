@@ -108,7 +108,7 @@ test('a placement with wait returns when the replicas exist', async () => {
   assert.equal(far.online, 3);
 });
 
-test('a resumed download by name gets the version that it began', async (t) => {
+test('in a cluster, a download by name continues only in parts with an end', async (t) => {
   const out = join(tempDir(t), 'out');
   const setChannel = (version) => until('the cluster has a leader', async () =>
     (await a.call('PUT', `${API}/images/os/stable`, { json: { version } })).status < 300);
@@ -128,7 +128,10 @@ test('a resumed download by name gets the version that it began', async (t) => {
     assert.equal(await download(), 0, url);
     truncateSync(out, 70_000);
     await move(1);
-    assert.equal(await download('-C', '-'), 0, url);
+    await assert.rejects(download('-C', '-'), /error: 409/, url);
+    assert.ok(readFileSync(out).equals(disks[0].subarray(0, 70_000)), url);
+    await download('-r', '70000-70099');
+    assert.ok(readFileSync(out).equals(disks[0].subarray(70_000, 70_100)), url);
     assert.equal(await download(), 1, url);
   }
   const redirect = await fetch(a.url(`${API}/images/os/latest/content?download=x`), { redirect: 'manual' });

@@ -25,7 +25,6 @@ export const CHANGES = [
     steps: {
       'ivy: GET /images?brief=true': [0, 1].flatMap((i) =>
         [`body.items.${i}.replicas.wanted: null -> 2`, `body.items.${i}.replicas.online: 1 -> 2`]),
-      'hazel: firn images show vm:3 | grep -v -e ^transferred -e ^saved': ['out loses ["replicas","1, without a policy"]'],
     },
   },
   {

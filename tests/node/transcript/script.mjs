@@ -480,8 +480,9 @@ async function overlays({ laptop, job, atlas, birch, hazel }) {
   const listed = { converges, ignored: columns(0), unordered: ['out'] };
   // Any replica can become the holder of a doubtful base, so only atlas gets one.
   await atlas.prepare('firn cluster label atlas keeps=vm');
-  await job.prepare('for n in 1 2; do seq $n 3 90000 >disk; truncate -s 1M disk; firn images add vm:$n disk --copies 1 --where keeps=vm; done');
-  await all([birch, hazel], (host) => host.until('/images?name=vm', ({ items }) => items.length === 2));
+  await job.prepare('echo 0 >disk; firn images add vm:0 disk && firn images copies vm 1 --where keeps=vm');
+  await job.prepare('for n in 1 2; do seq $n 3 90000 >disk; truncate -s 1M disk; firn images add vm:$n disk; done; firn images rm vm:0');
+  await all([birch, hazel], (host) => host.until('/images?name=vm', ({ items }) => items.map((it) => it.version).sort().join() === '1,2'));
   await hazel.run('firn images overlay vm:1 vm.qcow2');
   await hazel.run('qemu-img convert -O raw vm.qcow2 vm.raw && cksum vm.raw');
   await hazel.run('firn images overlay vm:1 vm.qcow2', { expect: code.failed });
