@@ -149,7 +149,7 @@ async function runCase(scope, c, option) {
   await formCluster(nodes);
   const [origin, ...others] = nodes.filter((_, i) => isSource(i));
   const size = c.mbit * 125_000 * (option === '--background' && !c.isFair && !c.isCodel && !c.link ? 1.6 : 3) * (SETTLE_S + MEASURE_S);
-  await origin.quiet('images', 'add', 'os:1', writeRandom(join(tempDir(scope), 'disk.raw'), size));
+  await origin.addUnreplicatedFile('os:1', writeRandom(join(tempDir(scope), 'disk.raw'), size));
   for (const node of others) await node.quiet('images', 'get', '--keep', 'os:1');
   if (c.isFair) await queueFairly(host, c.mbit, [...hosts.slice(1), user]);
   if (c.isCodel) await queueWithCodel(host, c.mbit);

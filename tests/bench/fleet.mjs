@@ -98,7 +98,7 @@ async function prepare(scope, [origin, ...others], way, number) {
     return onAll((node) => node.succeed(['get', '-q', folder, '-o', join(tempDir(scope), folder)]));
   }
   const file = writeRandom(join(dir, 'disk.raw'), SIZE);
-  await origin.quiet('images', 'add', image, file);
+  await origin.addUnreplicatedFile(image, file);
   const { hash } = await origin.api('GET', `/images/${way}/${number}`);
   if (way === 'rollout') await origin.quiet('images', 'rollout', `${way}:stable`, '--all');
   if (way === 'get') return onAll((node) => node.succeed(['images', 'get', '--keep', '-q', image]));

@@ -38,6 +38,7 @@ async function measure(scope, o) {
     (await a.api('GET', `/images/${image}/placement`)).items.filter((i) => i.state === 'kept');
   const place = async (image, wish, count) => {
     const { hash } = await a.addFile(writeRandom(join(o.dir, image.replace('/', '-')), o.size));
+    await a.listUnreplicated(image.replace('/', ':'), hash, o.size);
     await a.api('PUT', `/images/${image}`, { json: { hash } });
     const before = await crossed();
     const took = await seconds(async () => {

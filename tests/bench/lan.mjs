@@ -83,7 +83,7 @@ export async function startCluster(scope, hosts, argsOf = () => []) {
 
 /** Adds an image at the first service, and waits until the others list it. */
 export async function publish([origin, ...others], image, file) {
-  await origin.firn('images', 'add', image, file);
+  await origin.node.addUnreplicatedFile(image, file);
   for (const { node } of others) {
     await until(`${image} is listed`, async () =>
       (await node.call('GET', `/api/v1/images/${image.replace(':', '/')}`)).status === 200);

@@ -43,6 +43,7 @@ async function distribute(o, nodes, way, crossed) {
   const copy = join(o.dir, 'sites.copy');
   const { hash } = await nodes[0].addFile(file);
   const all = async (holds) => (await Promise.all(nodes.map(holds))).every(Boolean);
+  await nodes[0].listUnreplicated(`${way}:1`, hash, size);
   await nodes[0].api('PUT', `/images/${way}/1`, { json: { hash } });
   await until('all know the image', () =>
     all(async (node) => (await node.call('GET', `/api/v1/images/${way}/1`)).status === 200));

@@ -37,7 +37,8 @@ test('three copies, whatever happens to those who have them', {
   const disk = join(dir, 'disk.qcow2');
   execFileSync('qemu-img', ['convert', '-f', 'raw', '-O', 'qcow2',
     writeRandom(join(dir, 'raw'), SIZE), disk]);
-  const { hash } = await a.addFile(disk);
+  const { hash, size } = await a.addFile(disk);
+  await a.listUnreplicated('vm:1', hash, size, 'qcow2');
   await a.api('PUT', '/images/vm/1', { json: { hash } });
   await until('all are known', async () =>
     (await a.api('GET', '/images/vm/1/placement')).items.length === 5);

@@ -27,10 +27,7 @@ function diskBytes() {
   return bytes.fill(0, AT + 8192, AT + 49_152);
 }
 
-async function addImage(node, ref, bytes = diskBytes()) {
-  const { hash } = await node.api('PUT', `/images/${ref.replace(':', '/')}`, { body: bytes });
-  return { ref, bytes, hash };
-}
+const addImage = (node, ref, bytes = diskBytes()) => node.addUnreplicatedImage(ref, bytes);
 
 const readAsVm = (node, ref, at = 0, len = SIZE) =>
   scoped(async (scope) => (await NbdClient.open(scope, node.socket, ref)).read(at, len));

@@ -71,6 +71,7 @@ async function tour(t, user) {
   });
 
   await step('import an image', async () => {
+    await limitUploads('50 kB/s', 50_000); // birch fetches its replica at once
     await a.open('Images');
     await a.sees('No images yet.');
     await a.press('Add image');
@@ -84,7 +85,6 @@ async function tour(t, user) {
   });
 
   await step('replicate the image, and find why the transfer is slow', async () => {
-    await limitUploads('50 kB/s', 50_000);
     await a.open('Images');
     await a.follow('debian');
     await a.press('Change placement');

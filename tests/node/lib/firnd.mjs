@@ -380,9 +380,9 @@ export class Firnd extends Client {
 
   /** Write a version's entry without the mark of the default replicas, as 0.9.0 did. An addition of this content
    * completes the entry, and no other member fetches a replica unless the version gets a policy. */
-  listUnreplicated(ref, hash, size) {
+  listUnreplicated(ref, hash, size, format = 'raw') {
     return this.api('PUT', `/docs/image-catalogue/entries/image/${ref.replace(':', '/')}/${hash}/`,
-      { body: JSON.stringify({ size, format: 'raw', added: new Date().toISOString(), node: this.id }) });
+      { body: JSON.stringify({ size, format, added: new Date().toISOString(), node: this.id }) });
   }
 
   /** Like addImage(), for a test in which only this node may have the content.
@@ -393,6 +393,13 @@ export class Firnd extends Client {
     await this.listUnreplicated(ref, hash, bytes.length);
     await this.api('PUT', `/images/${ref.replace(':', '/')}`, { body: bytes });
     return { ref, bytes, hash };
+  }
+
+  /** The same for a raw disk in a file, so that a benchmark begins with one source. */
+  async addUnreplicatedFile(ref, path) {
+    const hash = await this.quiet('add', path);
+    await this.listUnreplicated(ref, hash, statSync(path).size);
+    await this.quiet('images', 'add', ref, path);
   }
 
   /** Add a small blob; gives { hash, size, created }. */
