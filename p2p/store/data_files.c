@@ -29,6 +29,7 @@ static const struct data_file data_files[] = {
     {"blobs/tmp", DATA_DISPOSABLE},
     {"blobs/uploads", DATA_DISPOSABLE},
     {"tmp", DATA_DISPOSABLE}, /* blobs/tmp of earlier versions */
+    {"tmp/add-*", DATA_DISPOSABLE},
 
     {"access", DATA_COPIED, FORMAT_STATE},
     {"access-lasting", DATA_COPIED, FORMAT_STATE},

@@ -127,8 +127,8 @@ DIR *files_list(int at, const char *name)
     return d;
 }
 
-/* Remove the files of adds that were interrupted. */
-static void empty_tmp(int at)
+/* Remove the files of interrupted adds, whose names begin with `prefix`. */
+static void empty_tmp(int at, const char *prefix)
 {
     DIR *d = files_list(at, "tmp");
     struct dirent *ent;
@@ -136,7 +136,8 @@ static void empty_tmp(int at)
     if (d == NULL)
         return;
     while ((ent = readdir(d)) != NULL) {
-        if (ent->d_name[0] != '.')
+        if (ent->d_name[0] != '.' &&
+            strncmp(ent->d_name, prefix, strlen(prefix)) == 0)
             unlinkat(dirfd(d), ent->d_name, 0);
     }
     closedir(d);
@@ -149,8 +150,8 @@ static enum err open_tmp(struct files *f, struct errmsg *em)
 {
     enum err e = open_dir(f->blobs, "tmp", &f->tmp, em);
 
-    empty_tmp(f->blobs);
-    empty_tmp(f->root);
+    empty_tmp(f->blobs, "");
+    empty_tmp(f->root, "add-"); /* the operator may use this directory too */
     if (e == ERR_NO_SPACE)
         f->tmp = openat(f->root, "tmp", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     else

@@ -147,6 +147,48 @@ static enum err check_contents(const struct restore_target *t, const char *path,
     return e;
 }
 
+/* A restore moves the node's directory `folder` as a whole, and then advises deleting it. */
+static enum err check_folder(const struct restore_target *t, const char *folder,
+                             struct errmsg *em)
+{
+    int dir = openat(t->root, folder,
+                     O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    struct buf names;
+    const char *name;
+    size_t at = 0;
+    enum err e;
+
+    if (dir < 0)
+        return ERR_OK;
+    e = list_names(dir, &names, em);
+    close(dir);
+    while (e == ERR_OK && (name = next_name(&names, &at)) != NULL) {
+        if (is_hidden(name) || !is_unlisted(folder, name))
+            continue;
+        err_set(em,
+                "%s/%s/%s is not a file of the node, but a restore replaces "
+                "that directory; move the file out of it",
+                t->path, folder, name);
+        e = ERR_INVALID;
+    }
+    buf_clear(&names);
+    return e;
+}
+
+/* A volume keeps the operator's files. An unfinished restore has passed this check. */
+static enum err check_folders(const struct restore_target *t, struct errmsg *em)
+{
+    enum err e;
+
+    if (has_entry(t->root, RESTORE_PENDING))
+        return ERR_OK;
+    e = check_folder(t, "tmp", em);
+    for (size_t i = 0; i < RESTORE_VOLUMES && e == ERR_OK; i++)
+        if (!t->is_volume[i])
+            e = check_folder(t, restore_volumes[i], em);
+    return e;
+}
+
 static enum err take_lock(struct restore_target *t, const char *path,
                           struct errmsg *em)
 {
@@ -189,6 +231,8 @@ enum err restore_target_open(struct restore_target *t, const char *path,
         return restore_failed(em, "open", path);
     find_volumes(t);
     e = check_contents(t, path, em);
+    if (e == ERR_OK)
+        e = check_folders(t, em);
     return e == ERR_OK ? take_lock(t, path, em) : e;
 }
 

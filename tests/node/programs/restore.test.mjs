@@ -111,6 +111,18 @@ test('the operator\'s own files stay in place, and those of a snapshot replace n
   assert.deepEqual(read([...Object.keys(own), 'deleted']), { ...own, deleted: 'since' });
 });
 
+test('the operator\'s files in a directory of the node prevent a restore, and survive a start', async (t) => {
+  const { top, dir, args } = copyHost(t);
+  for (const name of ['logs/firnd.log', 'blobs/notes', 'tmp/draft']) {
+    writeFiles(dir, { [name]: 'mine' });
+    await failsWithoutChange(top, args, code.usage, new RegExp(`/${name} is not a file of the node`));
+    if (name !== 'tmp/draft') rmSync(join(dir, name));
+  }
+  writeFiles(dir, { 'tmp/add-0123456789abcdef': 'of an interrupted upload' });
+  await startNode(t, { dir });
+  assert.deepEqual(readdirSync(join(dir, 'tmp')), ['draft']);
+});
+
 test('after the restore of an older backup, the backup job does not overwrite a newer one', async (t) => {
   const { top, dir, backup, args } = copyHost(t);
   const newer = join(top, 'newer');
