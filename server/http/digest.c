@@ -23,7 +23,6 @@ static const struct {
     [DIGEST_MD5] = {"md5", "md5", GNUTLS_DIG_MD5, 16},
 };
 
-/* A field with an unknown algorithm is listed so that a request with no other one is refused. */
 static const struct digest_field fields[] = {
     {"Content-Digest", DIGEST_DICTIONARY, NULL, false},
     {"Repr-Digest", DIGEST_DICTIONARY, NULL, true},
@@ -32,14 +31,22 @@ static const struct digest_field fields[] = {
     {"Content-MD5", DIGEST_BASE64, "md5", false},
     {"X-Amz-Checksum-Sha256", DIGEST_BASE64, "sha256", false},
     {"X-Amz-Checksum-Sha1", DIGEST_BASE64, "sha1", false},
-    {"X-Amz-Checksum-Crc32", DIGEST_BASE64, "crc32", false},
-    {"X-Amz-Checksum-Crc32c", DIGEST_BASE64, "crc32c", false},
-    {"X-Amz-Checksum-Crc64nvme", DIGEST_BASE64, "crc64nvme", false},
+    {"X-Amz-Checksum-Sha512", DIGEST_BASE64, "sha512", false},
+    {"X-Amz-Checksum-Md5", DIGEST_BASE64, "md5", false},
     {"X-Checksum-Sha256", DIGEST_HEX, "sha256", false},
     {"X-Checksum-Sha512", DIGEST_HEX, "sha512", false},
     {"X-Checksum-Sha1", DIGEST_HEX, "sha1", false},
     {"X-Checksum-Md5", DIGEST_HEX, "md5", false},
 };
+
+/* These stand for all further fields that begin with the name, whose algorithms are unknown. */
+static const struct digest_field families[] = {
+    {"X-Amz-Checksum-*", DIGEST_BASE64, "", false},
+    {"X-Checksum-*", DIGEST_HEX, "", false},
+};
+
+/* Members of those families that state no checksum. */
+static const char *const options[] = {"Algorithm", "Deploy", "Mode", "Type"};
 
 /* ---- names ----------------------------------------------------------------*/
 
@@ -59,11 +66,26 @@ static enum digest_algorithm find_algorithm(const char *text, size_t len)
     return a;
 }
 
+static bool is_option(const char *text, size_t len)
+{
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+        if (is_named(text, len, options[i]))
+            return true;
+    return false;
+}
+
 const struct digest_field *digest_field_find(const char *name, size_t len)
 {
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         if (is_named(name, len, fields[i].name))
             return &fields[i];
+    for (size_t i = 0; i < sizeof families / sizeof *families; i++) {
+        size_t stem = strlen(families[i].name) - strlen("*");
+
+        if (len > stem && strncasecmp(name, families[i].name, stem) == 0 &&
+            !is_option(name + stem, len - stem))
+            return &families[i];
+    }
     return NULL;
 }
 

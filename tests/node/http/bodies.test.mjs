@@ -253,13 +253,14 @@ test('a cluster', async (t) => {
     for (const [name, value] of fieldsOf('other bytes')) await fails('digest_mismatch', ...put({ [name]: value }));
     const [[, md5]] = fieldsOf('other bytes');
     await fails('digest_mismatch', ...put({ ...chunked, trailer: 'X-Other, Content-MD5' }, { 'content-md5': md5 }));
-    for (const fields of [[{ 'content-digest': 'crc32c=:AAAA:' }], [{ 'x-amz-checksum-crc32': 'AAAAAA==' }],
+    for (const fields of [[{ 'content-digest': 'crc32c=:AAAA:' }], [{ 'x-amz-checksum-crc32': 'AAAAAA==' }], [{ 'x-checksum-blake3': '00' }],
       [chunked, { 'content-digest': WRONG }], [{ ...chunked, trailer: 'Content-Digest' }, { 'content-digest': `md5=:${md5}:` }]])
       assert.match((await fails('bad_request', ...put(...fields))).headers['want-content-digest'], /sha-256/);
     assert.match((await fails('bad_request', ...put({ 'x-checksum-md5': md5 }))).json.detail, /in hex/);
     await fails('bad_request', ...put({ 'x-checksum-sha256': '' })); // an unset variable of a script
     assert.equal(await exists(a, '/tags/summed'), false);
     for (const [name, value] of fieldsOf('summed')) await succeeds(...put({ [name]: value, 'x-amz-checksum-crc32': 'AAAAAA==' }));
+    await succeeds(...put({ 'x-checksum-deploy': 'false' }));
   });
 });
 
