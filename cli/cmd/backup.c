@@ -187,6 +187,10 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
     json_auto_t *node = NULL;
     enum err e = ERR_OK;
 
+    if (*b.to == '\0') {
+        err_set(em, "backup: DIR is empty");
+        return ERR_INVALID;
+    }
     if (b.from == NULL)
         e = ask_data_dir(c, &node, &b.from, em);
     else
@@ -196,9 +200,7 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
         ask_revision(c, node, &b);
     if (e == ERR_OK) {
         e = backup_make(&b, em);
-        if (e == ERR_NOT_FOUND && *b.to == '\0')
-            err_set(em, "backup: DIR is empty");
-        else if (e == ERR_ACCESS && geteuid() == 0)
+        if (e == ERR_ACCESS && geteuid() == 0)
             add_hint(em, "On NFS with root_squash, root has only the rights of "
                          "the export's anonymous user, usually nobody.");
         else if (e == ERR_ACCESS)

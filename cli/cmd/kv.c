@@ -30,6 +30,14 @@ struct kv_call {
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
 };
 
+/* An unset shell variable yields an empty argument. Returns false with the reason in `em`. */
+static bool check_key(const char *key, struct errmsg *em)
+{
+    if (*key == '\0')
+        err_set(em, "The name of a key or lock cannot be empty.");
+    return *key != '\0';
+}
+
 /* ---- calls --------------------------------------------------------------*/
 
 static enum err take_revision(const struct http_reply *r, uint64_t *revision,
@@ -65,6 +73,8 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
     path_auto_t p = {0};
     enum err e;
 
+    if (!check_key(call->key, em))
+        return ERR_INVALID;
     snprintf(match, sizeof match, "\"%" PRIu64 "\"", call->revision);
     if (call->revision != 0)
         rq.if_match = match;
@@ -150,6 +160,8 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
     path_auto_t p = {0};
     enum err e;
 
+    if (!check_key(opts_arg(o, 0), em))
+        return ERR_INVALID;
     path_start(&p, KV_PATH "/");
     path_segment(&p, opts_arg(o, 0));
     path_query(&p, "consistency", opts_has(o, "local") ? "local" : NULL);
@@ -308,6 +320,10 @@ static enum err read_txn(struct infile *f, json_t **out, struct errmsg *em)
     if (e == ERR_TOO_LARGE)
         err_set(em, "a transaction can have at most 256 KiB of keys and "
                     "values");
+    if (e == ERR_OK && bytes.len == 0) {
+        err_set(em, "the input is empty");
+        e = ERR_INVALID;
+    }
     if (e == ERR_OK)
         *out = json_loadb((const char *)bytes.ptr, bytes.len,
                           JSON_REJECT_DUPLICATES, &error);
@@ -657,7 +673,7 @@ static enum err cmd_kv_lock(struct cli *c, const struct opts *o,
     int code;
     enum err e;
 
-    if (!read_time(o, "ttl", &ttl_s, em) ||
+    if (!check_key(opts_arg(o, 0), em) || !read_time(o, "ttl", &ttl_s, em) ||
         !read_time(o, "timeout", &timeout_s, em))
         return ERR_INVALID;
     l.ttl_ms = ttl_s * 1000;

@@ -687,7 +687,7 @@ test('what is no place for a backup is left alone', async (t) => {
   };
   // A node creates its log file shortly after the start, which would change the list of names.
   await until('both nodes have a log file', () => [node, other].every((it) => existsSync(join(it.dir, 'logs/own'))));
-  await node.fails(['backup', ''], code.notFound, /DIR is empty/);
+  await node.fails(['backup', ''], code.usage, /DIR is empty/);
   await refused(other.dir, /a node has used .* as its data directory/);
   await refused(node.dir, /a node has used .* as its data directory/);
   mkdirSync(join(dir, 'mine'));
