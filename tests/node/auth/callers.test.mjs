@@ -47,12 +47,13 @@ async function startNode(t, name, cluster, args = []) {
 }
 
 /** Two members of a cluster that require a login. Calls are forwarded from alder to birch. */
-async function startPair(t) {
+async function startPair(t, prepare) {
   const [alder, birch] = await Promise.all(['alder', 'birch'].map((n) => startNode(t, n, '')));
   await alder.admin('POST', '/cluster', { json: {} });
   await admit(alder, birch);
   await until('birch is connected', async () =>
     (await alder.admin('GET', '/nodes')).items.some((it) => it.id === birch.id && it.connected));
+  await prepare?.(birch);
   await Promise.all([alder.requireLogin(), birch.requireLogin()]);
   return { alder, birch };
 }
@@ -62,7 +63,7 @@ async function startPair(t) {
  * applies. `allowed` is the expected status of an allowed request that does not succeed. */
 async function requests(node, outsider) {
   const { hash: file } = await node.admin('POST', '/blobs', { body: 'a file' });
-  const { hash: disk } = await node.admin('PUT', '/images/base/1', { body: pattern(40_000) });
+  const { hash: disk } = await node.admin('GET', '/images/base/1');
   const { id: author } = await node.admin('POST', '/authors', { json: {} });
   const { id: catalogue } = await node.admin('GET', '/docs/image-catalogue');
   await node.admin('POST', '/docs', { json: { name: 'notes' } });
@@ -130,7 +131,7 @@ const CALLERS = [...READS, ...WRITES].map((scope) => [scope]).concat([
 ]);
 
 test('each role and scope reaches only its objects, directly and forwarded', async (t) => {
-  const { alder, birch } = await startPair(t);
+  const { alder, birch } = await startPair(t, (node) => node.addUnreplicatedImage('base:1', pattern(40_000)));
   const outsider = await Firnd.start(t);
   const table = await requests(birch, outsider.id);
 
