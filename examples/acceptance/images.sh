@@ -13,11 +13,17 @@ add() {
     here images add "$name:$1" "$1" --os linux --label purpose=acceptance
     hash=$(request here "$image/$1" | field hash)
     echo "$hash" >"$1.hash"
+    here images copies -q "$name:$1" >>holders
 }
 
 # has_replicas COUNT: so many of the chosen nodes must have the latest version.
 has_replicas() {
-    here images copies -q "$name" >holders && holds "$(wc -l <holders)" -eq "$1" 'the replicas'
+    here images copies -q "$name" >chosen && cat chosen >>holders && holds "$(wc -l <chosen)" -eq "$1" 'the replicas'
+}
+
+# total FIELD: the sum over the transfers of $hash on the other node, which may also have fetched a replica.
+total() {
+    there transfers --json | grep "$hash" | grep -o "\"$1\": *[0-9]*" | awk -F: '{ sum += $2 } END { print sum + 0 }'
 }
 
 # remove VERSION: delete the channel and the version, and then the cached files that it leaves.
@@ -44,7 +50,7 @@ random_file 1.9 4
 add 1.9
 eventually shows "^$name:1.9.raw.4194304.*linux.*$hash" there images ls --label purpose=acceptance
 
-check 'A range of the disk is readable on a node that lacks the image'
+check 'A range of the disk is readable on the other node'
 request there "$image/1.9/disk" -r 1048576-1052671 -o range
 tail -c +1048577 1.9 | head -c 4096 | cmp - range
 
@@ -62,8 +68,8 @@ add 1.10
 eventually shows "$hash" request there "$image/latest"
 id=$(there images get "$name" --detach --quiet)
 request there "/api/v1/transfers/$id?wait=$wait_s" -o transfer
-holds "$(field bytes_copied <transfer)" -gt 4000000 'the bytes copied from the old version'
-holds "$(field bytes_wire <transfer)" -lt 500000 'the transferred bytes'
+holds "$(total bytes_copied)" -gt 4000000 'the bytes copied from the old version'
+holds "$(total bytes_wire)" -lt 500000 'the transferred bytes'
 there images get "$name" -o copy --force
 cmp 1.10 copy
 

@@ -100,7 +100,7 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     assert.equal(await hashFrames(outsider, node), 0);
 
     // Nor is the hash of an image revealed while its holder is offline.
-    const { hash } = await holder.addImage('os:1');
+    const { hash } = await holder.addUnreplicatedImage('os:1');
     await until('the replica is listed', async () => (await node.call('GET', '/api/v1/images/os/1/placement')).body.online === 1);
     await holder.stop();
     assert.equal(await finds(node, hash), false);

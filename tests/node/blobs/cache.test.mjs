@@ -52,8 +52,7 @@ test('hits and misses', async (t) => {
   });
 
   await t.test('a series of ranges counts once', async () => {
-    const hash = await addBlob();
-    await atlas.api('PUT', '/images/disk/1', { json: { hash } });
+    await atlas.addUnreplicatedImage('disk:1', 1 << 20);
     await until('birch knows the image', async () => (await download('/images/disk/1')).status === 200);
     assert.deepEqual(await counted(async () => {
       for (let at = 0; at < 1 << 20; at += 1 << 17)
@@ -65,7 +64,7 @@ test('hits and misses', async (t) => {
     const get = (...words) => counted(() =>
       birch.succeed([...words, '-o', join(tempDir(t), 'out')]));
     const ticket = await atlas.quiet('ticket', await addBlob());
-    await atlas.api('PUT', '/images/other/1', { json: { hash: await addBlob() } });
+    await atlas.addUnreplicatedImage('other:1', 1 << 20);
     await until('birch knows the image', async () => (await download('/images/other/1')).status === 200);
     await addFolder('photos');
     for (const words of [['get', ticket], ['images', 'get', 'other:1'], ['get', 'photos']])
