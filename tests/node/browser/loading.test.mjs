@@ -138,7 +138,7 @@ test('pages that are loading', { skip: missing }, async (t) => {
   await t.test('a cluster', async (tt) => {
     await formCluster([atlas, birch], 'test');
     await untilLinked(atlas, birch);
-    await atlas.api('PUT', '/images/debian/12', { body: 'a disk' });
+    await atlas.addUnreplicatedImage('debian:12', Buffer.from('a disk'));
     await atlas.quiet('kv', 'set', 'app/release', 'v42');
     await atlas.api('PUT', '/services/web', { json: { address: new URL(birch.url('/')).host } });
     await atlas.api('PATCH', '/cluster/settings', { json: { label: `id=${birch.id}`, values: { 'images.grace': '5m' } } });

@@ -247,7 +247,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     await row(page, 1).getByText('Drain blocked').waitFor();
     assert.match(await page.locator('.drain-progress').innerText(), /cannot finish[^]*debian:12.*have no space/);
     await page.locator('.map').getByText('drain blocked').waitFor();
-    drain.state = 'done';
+    Object.assign(drain, { state: 'done', safe: true });
     await row(page, 1).getByText('Drained').waitFor();
     await page.locator('.map').getByText('drained').waitFor();
     assertCalm(page);

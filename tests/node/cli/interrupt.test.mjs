@@ -59,7 +59,7 @@ test('Ctrl-C during a download', async (t) => {
     assert.deepEqual(await unfinished(), []);
   });
 
-  await add({ disk: randomBytes(SIZE) }, 'images', 'add', 'web:1', 'disk');
+  await source.addUnreplicatedImage('web:1', SIZE);
   await until('the node has the version', () => node.api('GET', '/images/web/1'));
 
   await t.test('the transfer of an image is cancelled', async () => {
@@ -68,7 +68,7 @@ test('Ctrl-C during a download', async (t) => {
   });
 
   await t.test('a token for images cannot see the transfer, which continues', async () => {
-    await add({ disk: randomBytes(SIZE) }, 'images', 'add', 'web:2', 'disk');
+    await source.addUnreplicatedImage('web:2', SIZE);
     await until('the node has the version', () => node.api('GET', '/images/web/2'));
     const token = await node.quiet('token', 'new', 'reader', '--scope', 'images:read');
     await setPassword(node);

@@ -269,9 +269,9 @@ test('the node refuses malformed sparse uploads', async (t) => {
 test('the client writes no file from a malformed sparse response', async (t) => {
   let records;
   const server = createHttpServer((request, response) => {
-    const isStatus = request.url.endsWith('/status');
-    response.setHeader('content-type', isStatus ? 'application/json' : TYPE);
-    response.end(isStatus ? '{"state": "complete"}' : Buffer.concat(records));
+    const isJson = /\/status$|\/resolve\?/.test(request.url);
+    response.setHeader('content-type', isJson ? 'application/json' : TYPE);
+    response.end(isJson ? '{"state": "complete", "matches": []}' : Buffer.concat(records));
   });
   await listen(t, server);
   const cwd = tempDir(t);

@@ -36,12 +36,11 @@ test('the drain that a removal suggests has the name as one argument', async (t)
   const [[hub], node] = await Promise.all(
     [startCluster(t, 1), startNode(t, { name: AWKWARD, discovery: ['exchange'] })]);
   await admit(hub, node);
-  await node.addImage('os:1');
+  await node.addUnreplicatedImage('os:1');
   await until('the removal would lose the image', async () =>
     (await hub.call('GET', `/api/v1/cluster/members/${node.id}/drain`)).body.at_risk > 0);
   const { err } = await hub.cli(['cluster', 'remove', AWKWARD]);
   const cwd = tempDir(t);
-  // The node is removed by now, so the shell only lists the words.
   const { stdout } = await paste(hub, `printf '%s|' ${err.match(/`(firn cluster drain .*)` copies/)[1]}`, cwd);
   assert.equal(stdout, `firn|cluster|drain|${AWKWARD}|`);
   assert.deepEqual(readdirSync(cwd), []);

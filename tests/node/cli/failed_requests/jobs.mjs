@@ -51,6 +51,7 @@ const lostVoter = [other, async ({ atlas, nodes: { birch } }) => {
 }];
 
 const versions = (...all) => all.map((it) => ({ atlas }) => atlas.api('PUT', `/images/web/${it}`, { body: disk(it) }));
+const onlyOnAtlas = ({ atlas }) => atlas.addUnreplicatedImage('web:1', disk(1));
 const stable = (...all) => all.map((it) => api('PUT', '/images/web/stable', { version: `${it}` }));
 const channel = [cluster, versions(1, 2, 3), stable(1, 2)];
 const rollout = [channel, api('PUT', '/images/web/stable/rollout', { where: {} })];
@@ -224,7 +225,7 @@ export const JOBS = [
   job('images sign web:1 --sign $key', [cluster, key, versions(1)]),
   job('images copies web:1 2', [cluster, versions(1)]),
   job('images copies web none', [cluster, versions(1), 'images copies web 2']),
-  job('images prefetch web:1 --on birch', [member, versions(1)], { observe: filesOfBirch, awaits: /birch has/ }),
+  job('images prefetch web:1 --on birch', [member, onlyOnAtlas], { observe: filesOfBirch, awaits: /birch has/ }),
   job('images pin web:1', [versions(1)]),
   job('images unpin web:1', [versions(1), 'images pin web:1']),
   job('images rm web:3', [channel]),
@@ -298,7 +299,7 @@ export const JOBS = [
   job('cluster recover --yes', [lostVoter], { when: 'after the loss of the voter', awaits: /recoveries/ }),
   job('cluster leave', [cluster]),
   job('cluster leave --stay-closed', [cluster]),
-  job('cluster leave --stay-closed', [member, versions(1)], { ...declined, when: 'an image has no other replica' }),
+  job('cluster leave --stay-closed', [member, onlyOnAtlas], { ...declined, when: 'an image has no other replica' }),
 
   job('access anyone', [cluster]),
   job('access --withdraw $hash', [cluster, files, save('hash', 'add -q motd'), 'ticket motd']),
