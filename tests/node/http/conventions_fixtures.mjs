@@ -354,6 +354,8 @@ export const requests = {
   registerOverlay: async (world) => ({ json: await overlayOf(world) }),
 
   listConfigurations: listOf(addConfiguration),
+  deleteConfiguration: () => ({ query: { force: 'true' } }),
+  listFindings: () => ({ query: { passed: 'true' } }),
   publishConfiguration: (world) => ({ body: configurationTar(world) }),
   rollBackConfiguration: (world, { params }) =>
     ({ json: { revision: 1 }, observe: `${API}/configs/${params.name}` }),

@@ -14,6 +14,7 @@ import { admit, untilLinked } from '../lib/cluster.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
+import { tree } from '../lib/iroh_wire.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { cannotMount as skip, MountPoint } from '../lib/mount.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -55,11 +56,14 @@ async function startNode(t, options = {}) {
   return Object.assign(node, { apiUrl: url });
 }
 
-/** Adds the sparse image disk:1. */
+/** Adds the sparse image disk:1, of which no other node fetches a replica. */
 async function addDisk(t, node) {
   const file = writeSparse(join(tempDir(t), 'disk'), 8 * MIB + 1536, SMALL);
+  const bytes = readFileSync(file);
+  const hash = tree(bytes).hash.toString('hex');
+  await node.listUnreplicated('disk:1', hash, bytes.length);
   await images(node, ['add', 'disk:1', file]);
-  return { file, bytes: readFileSync(file), hash: (await node.api('GET', '/images/disk/1')).hash };
+  return { file, bytes, hash };
 }
 
 /** A host that knows disk:1, and a source that has it. */

@@ -49,6 +49,7 @@ test('a site fetches an image from outside about once', async (t) => {
 
   await t.test('replicas', async () => {
     const file = await addFile();
+    await origin.listUnreplicated('os:1', file.hash, SIZE);
     await origin.api('PUT', '/images/os/1', { json: { hash: file.hash } });
     const copies = await copiesDuring(site, async () => {
       await origin.api('PUT', '/images/os/1/placement', { json: { replicas: 'all' } });
@@ -62,6 +63,7 @@ test('a site fetches an image from outside about once', async (t) => {
 
   await t.test('the same short reads on every node, and then a read of the whole disk', async () => {
     const { hash, bytes } = await addFile();
+    await origin.listUnreplicated('os:2', hash, SIZE);
     await origin.api('PUT', '/images/os/2', { json: { hash } });
     await until('all know the image', async () =>
       (await Promise.all(site.map((node) => node.call('GET', '/api/v1/images/os/2')))).every((r) => r.status === 200));

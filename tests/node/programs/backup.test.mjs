@@ -779,7 +779,7 @@ test('root never gives a backup to nobody, and takes an earlier one from that ac
 
     // The service has received its directory, and nobody has left a link in the backup.
     mkdirSync(other);
-    symlinkSync(other, join(dir, 'keys/link'));
+    symlinkSync(other, join(dir, 'blobs/link'));
     give(65534, dir, other);
     give(12345, node.dir);
     await backUp();
