@@ -157,7 +157,9 @@ test('a cluster of 0.6.0 has all its data, and continues its releases', { skip: 
     assert.equal(await d.output(['docs', 'get', 'cluster-config', 'motd']), 'hello');
     if (!start.isRestart) return;
 
-    assert.equal(await a.quiet('images', 'keep', 'next', '--last', '1', '--dry-run'), 'next:0');
+    // Only the dead member spares the version that nothing holds.
+    const plan = await a.output(['images', 'keep', 'next', '--last', '1', '--dry-run']);
+    assert.deepEqual(plan.match(/^\S+(?=\tkeep\ta host that has not)/gm), ['next:0']);
     await d.succeed(['prune']);
     for (const version of ['web/1', 'web/2', 'next/1', 'next/2', 'next/3'])
       assert.equal((await get(d, `/images/${version}`)).state, 'complete', version);

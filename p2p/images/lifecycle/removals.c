@@ -207,6 +207,32 @@ const struct catalogue_record *catalogue_removal(const struct catalogue *c,
     return find_record(c, &id);
 }
 
+static void parse_mover(json_t *json, struct channel_mover *out)
+{
+    const char *kind, *name, *node, *node_name;
+
+    *out = (struct channel_mover){0};
+    if (json_unpack(json, "[s, s, s, s]", &kind, &name, &node, &node_name) !=
+            0 ||
+        node_id_parse(node, &out->node, NULL) != ERR_OK)
+        return;
+    snprintf(out->kind, sizeof out->kind, "%s", kind);
+    snprintf(out->name, sizeof out->name, "%s", name);
+    snprintf(out->node_name, sizeof out->node_name, "%s", node_name);
+}
+
+bool removal_includes(struct catalogue *c, const struct removal_id *id,
+                      const char *channel, struct channel_mover *by)
+{
+    json_t *value = load_value(c, id);
+    bool is_included =
+        is_unmoved(c, id, json_object_get(value, "channels"), channel);
+
+    parse_mover(json_object_get(value, "by"), by);
+    json_decref(value);
+    return is_included;
+}
+
 bool removal_is_undone(const struct catalogue *c, const struct removal_id *id)
 {
     return catalogue_entry(c, id->name, id->version, &id->hash) != NULL;

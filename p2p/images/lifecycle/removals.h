@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "images/catalogue.h"
+#include "images/channel_history.h"
 
 struct removal_id {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
@@ -30,6 +31,10 @@ bool removal_next(const struct catalogue *c, size_t *it,
  * move that the record lists does not count. Start with *it = 0. Returns NULL at the end. */
 const char *removal_next_channel(struct catalogue *c,
                                  const struct removal_id *id, size_t *it);
+/* Up to 0.9.0, a deletion included the version's channels. Does the stored record list this channel,
+ * and has it not moved since? If so, `*by` receives who deleted it. */
+bool removal_includes(struct catalogue *c, const struct removal_id *id,
+                      const char *channel, struct channel_mover *by);
 /* Does the catalogue have the content again? */
 bool removal_is_undone(const struct catalogue *c, const struct removal_id *id);
 

@@ -28,6 +28,7 @@ struct settlement {
     size_t it;            /* of removal_next() */
     struct removal_id id;
     char channel[IMAGE_NAME_SIZE];
+    struct channel_target target;
 };
 
 static void start_step(struct settlement *s);
@@ -58,6 +59,27 @@ static void on_undone(enum err e, void *arg)
     end_step(e, s);
 }
 
+/* Returns false if no channel remains to be deleted. */
+static bool delete_known_channel(struct settlement *s)
+{
+    struct catalogue *c = s->catalogue;
+    struct channel_mover by;
+    const char *channel;
+
+    for (size_t it = 0;
+         (channel = removal_next_channel(c, &s->id, &it)) != NULL;) {
+        if (!removal_includes(c, &s->id, channel, &by))
+            continue;
+        snprintf(s->channel, sizeof s->channel, "%s", channel);
+        s->target = (struct channel_target){
+            .revision = catalogue_agreed_revision(c, s->id.name, channel)};
+        node_channels_set(s->channels, s->id.name, s->channel, &by, &s->target,
+                          NULL, end_step, s);
+        return true;
+    }
+    return false;
+}
+
 static void on_turn(enum err e, void *arg)
 {
     struct settlement *s = arg;
@@ -72,6 +94,8 @@ static void on_turn(enum err e, void *arg)
         removal_forget(c, &s->id, end_step, s);
         return;
     }
+    if (delete_known_channel(s))
+        return;
     channel = removal_next_channel(c, &s->id, &(size_t){0});
     if (channel != NULL) {
         snprintf(s->channel, sizeof s->channel, "%s", channel);

@@ -1,6 +1,8 @@
 /* Settles the deletions of versions that this node has made without a majority
- * (images/lifecycle/removals.h). Once the current channels are known, the version is added again if one
- * of them names its content.
+ * (images/lifecycle/removals.h). Once the current channels are known:
+ *
+ *     a channel that the record lists, and has not moved    ->  is deleted
+ *     any other channel that names the content              ->  the version is added again
  *
  * Thread: the loop. */
 #pragma once
