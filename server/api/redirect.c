@@ -28,6 +28,21 @@ static bool may_have_other_members(const struct node *n)
                                   : node_has_cluster(n);
 }
 
+/* The row must not expire while the client retries, or the client would get a mixture. */
+static enum err note_refusal(struct redirect_job *r,
+                             const struct begun_download *d)
+{
+    struct begun_downloads *all = r->job.daemon->downloads;
+    bool is_outdated = d->is_outdated;
+    enum err e;
+
+    memcpy(r->remembered, d->target, sizeof r->remembered);
+    e = begun_downloads_begin(all, &r->download, r->remembered);
+    if (is_outdated)
+        begun_downloads_inspect(all, &r->download, r->target);
+    return e;
+}
+
 static enum err follow_download(struct redirect_job *r)
 {
     struct begun_downloads *all = r->job.daemon->downloads;
@@ -37,11 +52,8 @@ static enum err follow_download(struct redirect_job *r)
         d = begun_downloads_find(all, &r->nameless);
     if (d != NULL && r->role == REDIRECT_RESUMES &&
         strcmp(d->target, r->target) != 0 &&
-        may_have_other_members(r->job.daemon->node)) {
-        memcpy(r->remembered, d->target, sizeof r->remembered);
-        /* The row must not expire while the client retries, or the client would get a mixture. */
-        return begun_downloads_begin(all, &r->download, r->remembered);
-    }
+        may_have_other_members(r->job.daemon->node))
+        return note_refusal(r, d);
     if (d != NULL && continues_download(r, d))
         memcpy(r->target, d->target, sizeof r->target);
     if (r->role == REDIRECT_INSPECTS)

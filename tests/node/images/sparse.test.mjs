@@ -71,7 +71,8 @@ test('a member that is too full for a dense image takes a larger sparse one', { 
   const next = await addSparse(t, b, 'sparse:2', 100 * MIB + 4096, data);
   await untilListed(a, next);
   await a.succeed(['images', 'prefetch', 'sparse:2']);
-  const { id } = (await a.api('GET', '/transfers')).items.find(({ hash }) => hash === next.hash);
+  // The oldest transfer has the figures, because that of the default replica may have come first.
+  const { id } = (await a.api('GET', '/transfers')).items.findLast(({ hash }) => hash === next.hash);
   const done = await a.ended(id);
   assert.equal(done.state, 'completed', JSON.stringify(done));
   assert.equal(done.base, image.hash);

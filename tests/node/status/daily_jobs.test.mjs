@@ -161,23 +161,24 @@ test('a download by name also resumes with its version after a restart or a cras
   }
 });
 
-test('ranges with an end get the version of the latest HEAD, and open ranges the remembered one', async () => {
+test('ranges with an end get the version of the latest HEAD, and open ranges no other than the remembered one', async () => {
   const hashes = [];
   const move = async (i) => { hashes[i] = await add(a, disks[i], 'parts'); };
   const versionAt = async (method, range) => {
-    const { headers } = await fetch(a.url(`${API}/tags/parts/content`), { method, redirect: 'manual', headers: range && { range } });
-    return hashes.indexOf(headers.get('location').split('/').at(-1));
+    const { status, headers } = await fetch(a.url(`${API}/tags/parts/content`), { method, redirect: 'manual', headers: range && { range } });
+    return status === 409 ? 'refused' : hashes.indexOf(headers.get('location').split('/').at(-1));
   };
   const ranges = async () => [await versionAt('GET', 'bytes=10-19'), await versionAt('GET', 'bytes=-10'), await versionAt('GET', 'bytes=10-')];
   await move(0);
   assert.deepEqual([await versionAt('HEAD'), await versionAt('GET', 'bytes=0-9')], [0, 0]);
   await move(1);
-  assert.deepEqual(await ranges(), [0, 0, 0], 'the running download keeps its version');
+  assert.deepEqual(await ranges(), [0, 0, 'refused'], 'the running download keeps its version');
   assert.equal(await versionAt('HEAD'), 1);
-  assert.deepEqual(await ranges(), [1, 1, 0]);
+  for (const attempt of ['first', 'second']) assert.deepEqual(await ranges(), [1, 1, 'refused'], attempt);
   assert.equal(await versionAt('GET', 'bytes=0-9'), 1);
-  await move(0);
   assert.deepEqual(await ranges(), [1, 1, 1]);
+  await move(0);
+  assert.deepEqual(await ranges(), [1, 1, 'refused']);
 });
 
 test('a tag of a folder leads to its files', async () => {

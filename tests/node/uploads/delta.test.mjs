@@ -13,6 +13,7 @@ import { Deployment, hostsMissing } from '../lib/deployment.mjs';
 import { hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
+import { tree } from '../lib/iroh_wire.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, hasFile, stateOf } from '../lib/stored.mjs';
@@ -85,13 +86,16 @@ test('a compressed qcow2 file gets a hint', { skip: lacking('qemu-img') }, async
 
 test('a member fetches the base from another member, unless that is slow', { skip: hostsMissing || lacking('sqlite3') }, async (t) => {
   const data = randomBytes(4 * MIB);
-  await site.remote(first).succeed(['images', 'add', 'far:1', fileWith(t, data)]);
-  const { hash } = await first.api('GET', '/images/far/1');
+  async function addOnFirst(ref, bytes) {
+    await first.listUnreplicated(ref, tree(bytes).hash.toString('hex'), bytes.length);
+    return add(t, first, ref, fileWith(t, bytes));
+  }
+  const { hash } = await addOnFirst('far:1', data);
   await until('the version is known', async () => (await second.call('GET', '/api/v1/images/far/1')).status === 200);
   assert.equal(await stateOf(second, hash), 'absent');
   assertBelow(await add(t, second, 'far:2', fileWith(t, insert(data, MIB, randomBytes(4096)))), LITTLE);
 
-  const distant = await add(t, first, 'far:3', fileWith(t, randomBytes(4 * MIB)));
+  const distant = await addOnFirst('far:3', randomBytes(4 * MIB));
   await until('the version is known', async () => (await second.call('GET', '/api/v1/images/far/3')).status === 200);
   await second.succeed(['limits', '--download', '50KB/s']);
   t.after(() => second.succeed(['limits', '--download', 'none']));
