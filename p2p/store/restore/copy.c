@@ -48,11 +48,11 @@ static const char *const omitted[] = {
     "firn.db-shm",
     "firn.db.new*",
     "blobs/tmp",
-    "*" CLONE_TEMP_SUFFIX,
+    ("*" CLONE_TEMP_SUFFIX),
     RESTORE_COPY,
     RESTORE_PENDING,
     RESTORE_READY,
-    RESTORE_FORMER_PREFIX "*",
+    (RESTORE_FORMER_PREFIX "*"),
 };
 
 static bool is_omitted(const char *path)
