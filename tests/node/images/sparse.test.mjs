@@ -83,6 +83,7 @@ test('a sparse image fits even if only stock iroh has it', async (t) => {
   const [[a, b], iroh] = await Promise.all([startWithSecret(t, { args: [QUOTA] }, {}), Iroh035.start(t)]);
   const path = writeSparse(join(tempDir(t), 'disk.raw'), 48 * MIB, [[40 * MIB, randomBytes(DATA)]]);
   await a.connect(b.peer);
+  await b.listUnreplicated('sparse:1', await b.quiet('add', path), 48 * MIB);
   const image = JSON.parse(await b.output(['images', 'add', '--json', 'sparse:1', path]));
   await untilListed(a, image);
   await b.stop();
