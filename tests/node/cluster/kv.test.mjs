@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, succeed } from '../lib/cli.mjs';
+import { code as exitCode, succeed } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { callKey, leaderOf, raftProcess, untilLocal, untilSaved } from '../lib/kv.mjs';
@@ -56,7 +56,7 @@ test('text and binary values are returned unchanged', async (t) => {
   await put(a, 'bytes', Buffer.from('valid\0UTF-8'));
   assert.equal(JSON.parse(await a.output(['kv', 'ls', '--json', 'bytes'])).value_b64, 'dmFsaWQAVVRGLTg');
   for (const words of [['get', ''], ['set', '', 'v'], ['rm', ''], ['lock', '', '--', 'true'], ['txn']])
-    await a.fails(['kv', ...words], code.usage, /empty/, { input: '' });
+    await a.fails(['kv', ...words], exitCode.usage, /empty/, { input: '' });
 
   assert.equal((await put(a, 'x'.repeat(513), 'x')).status, 400);
   assert.equal((await put(a, 'a\x01b', 'x')).status, 400);
