@@ -8,7 +8,8 @@
  * readable.
  *
  * A host that is offline may have an overlay that it could not report, of any version that it knew.
- * Those versions stay, while later ones are still deleted. An ephemeral host is not expected to return. */
+ * The job keeps the versions that such a host knew, and still deletes later versions. The job ignores
+ * an ephemeral host, which is not expected to return. */
 #include <stdio.h>
 #include <string.h>
 
