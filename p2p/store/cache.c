@@ -451,17 +451,11 @@ struct abandoning {
 static enum err find_partial_use(struct db *db, const struct hash *h,
                                  bool *is_needed)
 {
-    char **tags = NULL;
-    size_t len = 0;
     enum err e = row_is_damaged(db, h, is_needed);
 
     if (e == ERR_OK && !*is_needed)
         e = refs_find(db, h, is_needed);
-    if (e == ERR_OK && !*is_needed)
-        e = tag_rows_of(db, h, &tags, &len);
-    free(tags);
-    *is_needed |= len > 0;
-    return e;
+    return e == ERR_OK && !*is_needed ? row_has_holder(db, h, is_needed) : e;
 }
 
 static enum err abandon_row(struct db *db, void *arg)

@@ -20,6 +20,8 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "store/db_vfs.h"
+#include "store/file_list/file_list.h"
+#include "store/file_list/statements.h"
 #include "store/room.h"
 
 struct doc_work;
@@ -39,6 +41,7 @@ struct store;
  * opened. The tables are in schema.c. A pair (author, key) is a place, see
  * doc_int.h. */
 #define DB_STATEMENTS(X)                                                       \
+    FILE_LIST_STATEMENTS(X)                                                    \
     X(BEGIN, "BEGIN IMMEDIATE")                                                \
     X(BEGIN_READ, "BEGIN")                                                     \
     X(COMMIT, "COMMIT")                                                        \
@@ -64,10 +67,9 @@ struct store;
                       "WHERE name > 'automatic:' AND name < 'automatic;'")     \
     X(ROW_GET, "SELECT size, proven, state, held, content, added_ms, owner, "  \
                "used_ms, holes FROM blobs WHERE hash = ?1")                    \
-    X(ROW_PUT, "REPLACE INTO blobs (hash, size, proven, state, held, "         \
-               "content, added_ms, owner, used_ms, holes, uses) "              \
-               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, "             \
-               "ifnull((SELECT uses FROM blobs WHERE hash = ?1), 0))")         \
+    X(ROW_PUT, "UPDATE blobs SET size = ?2, proven = ?3, state = ?4, "         \
+               "held = ?5, content = ?6, added_ms = ?7, owner = ?8, "          \
+               "used_ms = ?9, holes = ?10 WHERE hash = ?1")                    \
     X(ROW_ADD, "INSERT INTO blobs (hash, size, proven, state, held, "          \
                "content, added_ms, owner, used_ms, holes) "                    \
                "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")             \
@@ -76,20 +78,21 @@ struct store;
                "uses = uses + ?3 WHERE hash = ?1 AND owner IN (1, 3)")         \
     X(ROW_CACHED, "SELECT hash, used_ms, held - holes, "                       \
                   "ifnull(content, -1) < 0, "                                  \
-                  "EXISTS (SELECT 1 FROM children WHERE parent = hash) "       \
-                  "FROM blobs INDEXED BY blobs_cached WHERE owner = 3 "        \
-                  "AND (used_ms, hash) > (?1, ?2) AND used_ms <= ?3 "          \
-                  "ORDER BY used_ms, hash LIMIT ?4")                           \
-    X(ROW_CACHED_LFU, "SELECT hash, used_ms, held - holes, "                   \
-                      "ifnull(content, -1) < 0, "                              \
-                      "EXISTS (SELECT 1 FROM children WHERE parent = hash), "  \
-                      "uses FROM blobs INDEXED BY blobs_cached_by_uses "       \
-                      "WHERE owner = 3 AND (uses, used_ms, hash) > "           \
-                      "(?5, ?1, ?2) AND used_ms <= ?3 "                        \
-                      "ORDER BY uses, used_ms, hash LIMIT ?4")                 \
+                  "EXISTS (SELECT 1 FROM children WHERE parent = hash), "      \
+                  "former FROM blobs INDEXED BY blobs_cached WHERE owner = 3 " \
+                  "AND (former, used_ms, hash) > (?5, ?1, ?2) "                \
+                  "AND used_ms <= ?3 ORDER BY former, used_ms, hash LIMIT ?4") \
+    X(ROW_CACHED_LFU,                                                          \
+      "SELECT hash, used_ms, held - holes, "                                   \
+      "ifnull(content, -1) < 0, "                                              \
+      "EXISTS (SELECT 1 FROM children WHERE parent = hash), "                  \
+      "former, uses FROM blobs INDEXED BY blobs_cached_by_uses "               \
+      "WHERE owner = 3 AND (former, uses, used_ms, hash) > "                   \
+      "(?5, ?6, ?1, ?2) AND used_ms <= ?3 "                                    \
+      "ORDER BY former, uses, used_ms, hash LIMIT ?4")                         \
     X(ROW_LAST_USE,                                                            \
-      "SELECT used_ms FROM blobs INDEXED BY blobs_cached "                     \
-      "WHERE owner = 3 AND used_ms <= ?1 AND (ifnull(content, -1) < 0 OR "     \
+      "SELECT used_ms FROM blobs INDEXED BY blobs_cached WHERE owner = 3 "     \
+      "AND former = 0 AND used_ms <= ?1 AND (ifnull(content, -1) < 0 OR "      \
       "EXISTS (SELECT 1 FROM children WHERE parent = hash)) "                  \
       "ORDER BY used_ms DESC LIMIT 1")                                         \
     X(CHILD_ADD, "INSERT OR IGNORE INTO children (parent, child) "             \
@@ -385,6 +388,7 @@ struct tally {
     uint64_t damaged;   /* blobs that wait for a repair */
     uint64_t damage_ms; /* wall clock of the latest damage; 0: none */
     uint64_t changes;   /* logged since the start: views/changes.h */
+    struct file_totals files;
 };
 
 struct db {
@@ -426,7 +430,7 @@ ERR_RESULT enum err db_open_reader(const char *file, sqlite3 **out);
 ERR_RESULT enum err db_path(const char *dir, char *out, size_t len,
                             struct errmsg *em);
 
-#define DB_LAYOUT 7 /* the user_version that this program writes */
+#define DB_LAYOUT 8 /* the user_version that this program writes */
 
 /* Create the tables, or update those of an older version (schema.c).
  *   ERR_NEWER    a later version wrote the database; `em` says which one
@@ -562,6 +566,10 @@ void job_group_end(struct store *s);
 /* The same as job_db_read(), but it does not wait for writes. The step only looks up
  * rows of blobs; it may run several times, and frees what it had made before. */
 void job_look(struct job *j, job_db_fn *step, job_fn *next);
+
+/* Like job_look(), but the step runs once. It sees the writes that were answered before this call, and
+ * possibly no later one. The step may use only the statements that reader.c lists. */
+void job_read_committed(struct job *j, job_db_fn *step, job_fn *next);
 
 /* Steps in a pool: for disk work that a caller waits for, for disk work that
  * nobody waits for, and for hashing. Loop. */

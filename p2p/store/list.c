@@ -9,6 +9,7 @@
 #include "store/blob_int.h"
 #include "store/doc_receipts.h"
 #include "store/doc_refs.h"
+#include "store/file_list/tables.h"
 #include "store/list.h"
 #include "store/named/automatic.h"
 #include "store/pack/pack_rows.h"
@@ -192,7 +193,6 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
 
     if (e != ERR_OK)
         return e;
-    /* REPLACE copies each page that it changes into a statement journal. */
     st = db_stmt(db, old != NULL ? DB_ROW_PUT : DB_ROW_ADD);
     db_bind_hash(st, 1, h);
     db_bind_u64(st, 2, new->size);
@@ -236,6 +236,58 @@ enum err row_set_owner(struct db *db, const struct hash *h,
         return e;
     count_change(db, h, old, &new);
     return ERR_OK;
+}
+
+static enum err change_owner(struct db *db, const struct hash *h,
+                             const struct row *old, enum row_owner owner)
+{
+    struct row new = *old;
+
+    new.owner = owner;
+    new.used_ms = owner == ROW_CACHED ? clock_wall_ms() : 0;
+    return row_put(db, h, old, &new);
+}
+
+enum err row_hold(struct db *db, const struct hash *h)
+{
+    struct row row;
+    enum err e = row_get(db, h, &row);
+
+    if (e == ERR_NOT_FOUND && hash_equal(h, &HASH_EMPTY))
+        return ERR_OK;
+    return e == ERR_OK && !is_kept(row.owner)
+               ? row_set_owner(db, h, &row, ROW_HELD)
+               : e;
+}
+
+enum err row_has_holder(struct db *db, const struct hash *h, bool *out)
+{
+    char **tags;
+    size_t len;
+    enum err e = tag_rows_of(db, h, &tags, &len);
+
+    free(tags);
+    *out = len > 0;
+    return e == ERR_OK && !*out ? file_rows_have(db, h, out) : e;
+}
+
+enum err row_release(struct db *db, const struct hash *h, bool *is_cached)
+{
+    bool has_holder = false, is_named;
+    struct row row;
+    enum err e = row_get(db, h, &row);
+
+    if (e == ERR_NOT_FOUND || (e == ERR_OK && row.owner != ROW_HELD))
+        return ERR_OK;
+    if (e == ERR_OK)
+        e = row_has_holder(db, h, &has_holder);
+    if (e != ERR_OK || has_holder)
+        return e;
+    e = refs_find(db, h, &is_named);
+    if (e != ERR_OK)
+        return e;
+    *is_cached = !is_named;
+    return change_owner(db, h, &row, is_named ? ROW_DOCS : ROW_CACHED);
 }
 
 enum err row_use(struct db *db, const struct hash *h, uint64_t used_ms,
@@ -453,6 +505,8 @@ enum err rows_count(struct db *db)
         e = count_damage(db);
     if (e == ERR_OK)
         e = pack_rows_count(db);
+    if (e == ERR_OK)
+        e = file_tables_count(db);
     db->sure = db->tally;
     return e;
 }
@@ -473,8 +527,9 @@ enum err rows_cached(struct db *db, enum store_policy policy,
         sqlite3_bind_blob(st, 2, "", 0, SQLITE_STATIC);
     db_bind_u64(st, 3, now_ms);
     db_bind_u64(st, 4, max);
+    db_bind_u64(st, 5, after != NULL && after->is_former);
     if (is_lfu)
-        db_bind_u64(st, 5, after != NULL ? after->uses : 0);
+        db_bind_u64(st, 6, after != NULL ? after->uses : 0);
     while (*len < max && db_next(db, st, &e)) {
         struct cached_row *row = &out[*len];
 
@@ -485,7 +540,8 @@ enum err rows_cached(struct db *db, enum store_policy policy,
         row->bytes = db_column_u64(st, 2);
         row->has_files = sqlite3_column_int(st, 3) != 0;
         row->has_children = sqlite3_column_int(st, 4) != 0;
-        row->uses = is_lfu ? db_column_u64(st, 5) : 0;
+        row->is_former = sqlite3_column_int(st, 5) != 0;
+        row->uses = is_lfu ? db_column_u64(st, 6) : 0;
         ++*len;
     }
     sqlite3_reset(st);

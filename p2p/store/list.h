@@ -32,8 +32,7 @@ enum row_owner {
     ROW_DOCS = 1,    /* only documents and collections that refer to it */
     ROW_FETCHED = 2, /* it came from peers for a reason that is not known */
     ROW_CACHED = 3,  /* a by-product: it may go when room is needed */
-    ROW_HELD =
-        4 /* a tag needs it; without tags it is a by-product: store_tag_hold() */
+    ROW_HELD = 4     /* a tag or the row of a file needs it; see row_hold() */
 };
 
 struct row {
@@ -64,6 +63,17 @@ ERR_RESULT enum err row_put(struct db *db, const struct hash *h,
 /* Change the owner and reset `used_ms`. This updates fewer indexes than row_put(). */
 ERR_RESULT enum err row_set_owner(struct db *db, const struct hash *h,
                                   const struct row *old, enum row_owner owner);
+
+/* A tag or the row of a file is about to need the blob. It becomes ROW_HELD, unless it is ROW_ASKED.
+ * ERR_NOT_FOUND: it has no row, and is not the empty blob. */
+ERR_RESULT enum err row_hold(struct db *db, const struct hash *h);
+/* Does a tag or the row of a file need the blob? */
+ERR_RESULT enum err row_has_holder(struct db *db, const struct hash *h,
+                                   bool *out);
+/* One of those has left the blob. `*is_cached` is set if the blob has become a cached file; call
+ * table_release() after the commit. */
+ERR_RESULT enum err row_release(struct db *db, const struct hash *h,
+                                bool *is_cached);
 
 /* Only remove.c calls this, after it has checked the references. */
 ERR_RESULT enum err row_delete(struct db *db, const struct hash *h,
@@ -104,6 +114,7 @@ struct cached_row {
     uint64_t bytes; /* allocated; of a collection without its files */
     bool has_files; /* on the disk */
     bool has_children;
+    bool is_former;      /* a former version of a file; these come last */
     struct cache *owner; /* for cache.c */
 };
 

@@ -26,9 +26,10 @@ struct row_reader {
     pthread_t thread;
 };
 
-/* Those of row_get(), row_get_content(), row_get_held(), and of one state. */
+/* Those of one state, of row_get(), row_get_content() and row_get_held(), and of store_files_select(). */
 static const enum db_statement used[] = {
-    DB_BEGIN_READ, DB_COMMIT, DB_ROW_GET, DB_CONTENT_GET, DB_HELD_GET,
+    DB_BEGIN_READ, DB_COMMIT,         DB_ROW_GET,         DB_CONTENT_GET,
+    DB_HELD_GET,   DB_FILE_ENTRY_GET, DB_FILE_ENTRY_WALK,
 };
 
 /* All jobs that have waited share one transaction, whose locks cost more than a
@@ -91,6 +92,17 @@ void job_look(struct job *j, job_db_fn *step, job_fn *next)
     j->then = next;
     j->next = looked;
     j->looks = LOOKS_MAX;
+    mailbox_post(j->store->reader->box, &j->letter.mail);
+}
+
+void job_read_committed(struct job *j, job_db_fn *step, job_fn *next)
+{
+    if (j->store->reader == NULL) {
+        job_db_read(j, step, next);
+        return;
+    }
+    j->db = step;
+    j->next = next;
     mailbox_post(j->store->reader->box, &j->letter.mail);
 }
 

@@ -17,6 +17,7 @@
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/doc_refs.h"
+#include "store/file_list/tables.h"
 #include "store/list.h"
 #include "store/named/automatic.h"
 #include "store/named/superseded.h"
@@ -158,11 +159,11 @@ static bool may_delete_tag(const struct remove_op *op, const char *tag)
 }
 
 /* Delete the tags that the request may end, which can change the owner of the row.
- * ERR_CONFLICT: the blob has other tags. */
+ * ERR_CONFLICT: the blob has other tags, or the row of a file needs it. */
 static enum err delete_tags(struct remove_op *op, struct db *db)
 {
     struct store_tag old;
-    bool is_cached;
+    bool is_cached, has_row = false;
     size_t len;
     enum err e = tag_rows_of(db, &op->hash, &op->tags, &len);
 
@@ -172,7 +173,10 @@ static enum err delete_tags(struct remove_op *op, struct db *db)
             e = tag_row_delete(db, op->tags[i], &old, &is_cached);
             op->tags[op->tags_len++] = op->tags[i];
         }
-    return e == ERR_OK && op->tags_len < len ? ERR_CONFLICT : e;
+    /* After a forced deletion of the content, the row stays, so that the node fetches its copy again. */
+    if (e == ERR_OK && !(op->force && op->naming == NULL))
+        e = file_rows_have(db, &op->hash, &has_row);
+    return e == ERR_OK && (op->tags_len < len || has_row) ? ERR_CONFLICT : e;
 }
 
 /* An unreadable name must not prevent the deletion. */

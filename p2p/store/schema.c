@@ -247,9 +247,33 @@ static const char version_7[] =
     "CREATE TRIGGER summary_of_deleted AFTER DELETE ON blobs"
     " BEGIN DELETE FROM summaries WHERE hash = old.hash; END;";
 
+/* The list of files (file_list/file_list.h). In a tombstone, the columns from `hash` on are NULL. */
+#define FILE_TABLE(table)                                                      \
+    "CREATE TABLE " table " (name BLOB NOT NULL, version INTEGER NOT NULL,"    \
+    " kind INTEGER NOT NULL, writer BLOB NOT NULL, time_ms INTEGER NOT NULL,"  \
+    " hash BLOB, size INTEGER, mode INTEGER, mtime_s INTEGER,"                 \
+    " mtime_ns INTEGER, file_name BLOB,"
+/* clang-format off */
+static const char version_8[] =
+    FILE_TABLE("file_entries") " PRIMARY KEY (name)) WITHOUT ROWID, STRICT;"
+    FILE_TABLE("file_rows") " PRIMARY KEY (name)) WITHOUT ROWID, STRICT;"
+    "CREATE INDEX file_rows_by_hash ON file_rows (hash);"
+    FILE_TABLE("file_former") " ended_ms INTEGER NOT NULL," /* wall clock */
+    " PRIMARY KEY (name, version DESC)) WITHOUT ROWID, STRICT;"
+    "CREATE INDEX file_former_by_hash ON file_former (hash);"
+    "CREATE INDEX file_former_by_age ON file_former (ended_ms);"
+    "ALTER TABLE blobs ADD COLUMN" /* 1: file_former has this hash */
+    " former INTEGER NOT NULL DEFAULT 0;"
+    "DROP INDEX blobs_cached;"
+    "CREATE INDEX blobs_cached ON blobs (former, used_ms) WHERE owner = 3;"
+    "DROP INDEX blobs_cached_by_uses;"
+    "CREATE INDEX blobs_cached_by_uses ON blobs (former, uses, used_ms)"
+    " WHERE owner = 3;";
+/* clang-format on */
+
 static const char *const versions[] = {version_1, version_2, version_3,
                                        version_4, version_5, version_6,
-                                       version_7};
+                                       version_7, version_8};
 
 _Static_assert(sizeof versions / sizeof versions[0] == DB_LAYOUT,
                "each layout has one migration");

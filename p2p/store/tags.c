@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "store/blob_int.h"
 #include "store/doc_refs.h"
+#include "store/durable.h"
 #include "store/list.h"
 #include "store/named/inventory.h"
 #include "store/store_int.h"
@@ -85,42 +86,6 @@ enum err tag_row_get(struct db *db, const char *name, struct store_tag *out)
     return e;
 }
 
-static enum err set_owner(struct db *db, const struct hash *h,
-                          const struct row *old, enum row_owner owner)
-{
-    struct row new = *old;
-
-    new.owner = owner;
-    new.used_ms = owner == ROW_CACHED ? clock_wall_ms() : 0;
-    return row_put(db, h, old, &new);
-}
-
-/* A tag has left this blob. *is_cached: it is a by-product now. */
-static enum err release_blob(struct db *db, const struct hash *h,
-                             bool *is_cached)
-{
-    char **names;
-    size_t len;
-    struct row row;
-    bool is_named;
-    enum err e = row_get(db, h, &row);
-
-    if (e == ERR_NOT_FOUND || (e == ERR_OK && row.owner != ROW_HELD))
-        return ERR_OK;
-    if (e == ERR_OK)
-        e = tag_rows_of(db, h, &names, &len);
-    if (e != ERR_OK)
-        return e;
-    free(names);
-    if (len > 0)
-        return ERR_OK;
-    e = refs_find(db, h, &is_named);
-    if (e != ERR_OK)
-        return e;
-    *is_cached = !is_named;
-    return set_owner(db, h, &row, is_named ? ROW_DOCS : ROW_CACHED);
-}
-
 static enum err put_tag(struct db *db, const struct store_tag *tag)
 {
     sqlite3_stmt *st;
@@ -144,7 +109,7 @@ static enum err put_tag(struct db *db, const struct store_tag *tag)
     if (e == ERR_OK && found == ERR_NOT_FOUND)
         db->tally.tags++;
     if (e == ERR_OK && found == ERR_OK && !hash_equal(&old.hash, &tag->hash))
-        e = release_blob(db, &old.hash, &is_cached);
+        e = row_release(db, &old.hash, &is_cached);
     return e;
 }
 
@@ -162,38 +127,10 @@ bool tag_left_cached(struct db *db, const struct store_tag *old)
     return row_get(db, &old->hash, &row) == ERR_OK && row.owner == ROW_CACHED;
 }
 
-/* Advance `*child` to the next child that is not durable by its row. ERR_BUSY if there is one. */
-static enum err check_children(struct db *db, const struct hash *parent,
-                               struct hash *child)
-{
-    struct hash after = *child;
-    sqlite3_stmt *st;
-    enum err e = db_err(
-        db, sqlite3_prepare_v2(
-                db->sql,
-                "SELECT child FROM children LEFT JOIN blobs ON hash = child "
-                "WHERE parent = ?1 AND child > ?2 AND child <> ?3 "
-                "AND state IS NOT 2 ORDER BY child LIMIT 1",
-                -1, &st, NULL));
-
-    if (e != ERR_OK)
-        return e;
-    db_bind_hash(st, 1, parent);
-    db_bind_hash(st, 2, &after);
-    db_bind_hash(st, 3, &HASH_EMPTY);
-    if (db_next(db, st, &e))
-        e = db_column_hash(st, 0, child) == ERR_OK ? ERR_BUSY : ERR_CORRUPT;
-    sqlite3_finalize(st);
-    return e;
-}
-
 enum err tag_row_hold(struct db *db, const struct store_tag *tag)
 {
-    struct row row;
-    enum err e = row_get(db, &tag->hash, &row);
+    enum err e = row_hold(db, &tag->hash);
 
-    if (e == ERR_OK && row.owner != ROW_ASKED && row.owner != ROW_HELD)
-        e = set_owner(db, &tag->hash, &row, ROW_HELD);
     return e == ERR_OK ? put_tag(db, tag) : e;
 }
 
@@ -215,7 +152,7 @@ enum err tag_row_delete(struct db *db, const char *name, struct store_tag *out,
         return e;
     db->tally.tags--;
     changes_note_label(db, &out->hash);
-    return release_blob(db, &out->hash, is_cached);
+    return row_release(db, &out->hash, is_cached);
 }
 
 /* One block of memory: the pointers, then the texts. */
@@ -358,91 +295,14 @@ void store_tag_set(struct store *s, const struct store_tag *tag,
     start_request(&r, tag->name, STORE_WRITE, set_tag, answer_set);
 }
 
-/* store_tag_hold() tries to set the tag. If the blob or a child is not durable, it waits for that
- * blob and tries again. */
-struct hold_op {
-    struct job job;
-    struct tag_request request;
-    struct blob
-        *root; /* keeps cached content from being evicted; may be NULL */
-    struct blob *awaited;       /* may be NULL */
-    struct hash child;          /* the latest one that was awaited */
-    const struct hash *pending; /* after ERR_BUSY: the blob to wait for */
-};
-
-static struct hold_op *to_hold(struct job *j)
+static enum err hold_tag(struct db *db, enum err content, void *arg)
 {
-    return LIST_ENTRY(j, struct hold_op, job);
-}
+    struct tag_request *r = arg;
 
-static void end_hold(struct job *j)
-{
-    struct hold_op *op = to_hold(j);
-    struct tag_request r = op->request;
-    enum err e = j->err;
-
-    blob_unref(op->root);
-    blob_unref(op->awaited);
-    op_free(op);
-    answer_set(e, &r);
-}
-
-static enum err hold_tag(struct job *j, struct db *db)
-{
-    struct hold_op *op = to_hold(j);
-    struct tag_request *r = &op->request;
-    struct row row;
-    enum err e = row_get(db, &r->tag.hash, &row);
-
-    op->pending = &r->tag.hash;
-    if (e == ERR_OK && row.state == ROW_UNFLUSHED)
-        return ERR_BUSY;
-    op->pending = &op->child;
-    if (e == ERR_OK && r->tag.is_sequence)
-        e = check_children(db, &r->tag.hash, &op->child);
     r->had_old = tag_row_get(db, r->tag.name, &r->old) == ERR_OK;
     if (r->had_old && !r->may_move && !hash_equal(&r->old.hash, &r->tag.hash))
         return ERR_MISMATCH;
-    /* Every store has the empty blob, so no download creates its row. */
-    if (e == ERR_NOT_FOUND && hash_equal(&r->tag.hash, &HASH_EMPTY))
-        return put_tag(db, &r->tag);
-    if (e == ERR_OK && row.state != ROW_COMPLETE)
-        return ERR_NOT_FOUND;
-    return e == ERR_OK ? tag_row_hold(db, &r->tag) : e;
-}
-
-static void hold_tried(struct job *j);
-
-static void continue_hold(struct job *j)
-{
-    struct blob *b = to_hold(j)->awaited;
-
-    if (j->err != ERR_OK)
-        job_later(j, end_hold);
-    else if (b != NULL && !blob_is_durable(b))
-        blob_await_step(b, j, continue_hold);
-    else
-        job_db_write(j, hold_tag, hold_tried);
-}
-
-static void pending_opened(enum err e, struct blob *b, void *arg)
-{
-    struct hold_op *op = arg;
-
-    blob_unref(op->awaited);
-    op->awaited = b;
-    op->job.err = e;
-    continue_hold(&op->job);
-}
-
-static void hold_tried(struct job *j)
-{
-    struct hold_op *op = to_hold(j);
-
-    if (j->err == ERR_BUSY && op->pending != NULL)
-        store_get(j->store, op->pending, pending_opened, op);
-    else
-        end_hold(j);
+    return content == ERR_OK ? tag_row_hold(db, &r->tag) : content;
 }
 
 static void start_hold(struct store *s, const struct store_tag *tag,
@@ -450,23 +310,17 @@ static void start_hold(struct store *s, const struct store_tag *tag,
 {
     struct tag_request r = {
         .store = s, .may_move = may_move, .done = done, .arg = arg};
-    struct hold_op *op = op_new(s, sizeof *op);
 
-    _Static_assert(sizeof *op <= OP_SIZE_MAX, "a spare request must fit");
-    if (op == NULL) {
-        answer_set(ERR_NOMEM, &r);
+    if (!tag_is_valid(tag->name)) {
+        store_step_copy(s, STORE_READ, refuse_request, answer_set, &r,
+                        sizeof r);
         return;
     }
+    tag_copy_name(r.tag.name, tag->name);
     r.tag.hash = tag->hash;
     r.tag.is_sequence = tag->is_sequence;
-    if (tag_is_valid(tag->name))
-        tag_copy_name(r.tag.name, tag->name);
-    else
-        op->job.err = ERR_INVALID;
-    op->request = r;
-    op->root = table_take(s, &tag->hash);
-    op->awaited = table_take(s, &tag->hash);
-    continue_hold(&op->job);
+    store_step_durable(s, &tag->hash, tag->is_sequence, hold_tag, answer_set,
+                       &r, sizeof r);
 }
 
 void store_tag_hold(struct store *s, const struct store_tag *tag,
