@@ -61,6 +61,7 @@ if(FIRN_PROGRAMS)
     PkgConfig::jansson)
   firn_folder(server/nat firn_server_node firn_server_origin PkgConfig::curl PkgConfig::gnutls
     PkgConfig::ldns PkgConfig::miniupnpc ${wslay_library})
+  firn_folder(server/files firn_server_node)
   firn_folder(server/logs firn_server_node)
   firn_folder(server/services firn_server_node)
   firn_folder(server/http firn_server_node PkgConfig::microhttpd PkgConfig::jansson)
@@ -85,7 +86,7 @@ if(FIRN_PROGRAMS)
 
   # These serve both the core and the fleet.
   firn_folder(server/findings firn_fleet_access firn_fleet_holds firn_server_logs firn_fleet_nbd
-    firn_server_services)
+    firn_server_services firn_server_files)
   firn_folder(server/api firn_server_findings firn_server_forward firn_server_uploads
     firn_fleet_import firn_delta PkgConfig::archive)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c)

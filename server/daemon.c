@@ -24,6 +24,7 @@
 #include "server/api/status/history.h"
 #include "server/api/uploads/tus.h"
 #include "server/api/watch_status.h"
+#include "server/files/files.h"
 #include "server/findings/tasks.h"
 #include "server/fleet/fleet.h"
 #include "server/fleet/hosts/hosts.h"
@@ -102,6 +103,7 @@ static void on_tick(struct timer *t, void *arg)
     /* The link record publishes the result. */
     if (d->ticks % TICKS_PER_CACHE_MEASURE == TICKS_PER_SECOND)
         store_measure_cache(d->node->store, NULL, NULL);
+    file_list_tick(d->files);
     begun_downloads_tick(d->downloads);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
@@ -213,6 +215,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
                  hosts_name(d->hosts, &d->node->key.id));
     if (e == ERR_OK)
         migrate_member_list(d->node);
+    if (e == ERR_OK)
+        e = file_list_new(d->node, &d->files);
     if (e == ERR_OK)
         e = log_exchanges_new(d->node, &d->log_exchanges);
     if (e == ERR_OK)
@@ -497,6 +501,8 @@ void daemon_free(struct daemon *d)
     log_exchanges_close(d->log_exchanges);
     shipper_free(d->shipper);
     log_exchanges_free(d->log_exchanges);
+    stop_stage_set("the list of files");
+    file_list_close(d->files);
     fleet_close(d->fleet);
 
     /* Deliver the last messages that the HTTP threads posted. */
@@ -520,6 +526,7 @@ void daemon_free(struct daemon *d)
     iroh_sockets_free(d->iroh_sockets);
     tunnels_free(d->tunnels);
     own_log_close(d->log);
+    file_list_free(d->files);
     node_close(d->node);
     resumables_free(d->uploads);
     fleet_free(d->fleet);

@@ -28,6 +28,7 @@
 struct daemon {
     /* Set by daemon_new(). */
     struct node *node;
+    struct cluster_files *files;
     struct fleet *fleet; /* see fleet/modules.h */
     struct http_job_queue *jobs;
     struct events *events;

@@ -20,6 +20,7 @@ static const struct {
     {"/firn/sync/", ALLOW},
     {"/firn/progress/", ALLOW}, /* a node reports only its own downloads */
     {"/firn/reports/", ALLOW},  /* it may push only its own */
+    {"/firn/files/", ALLOW},    /* it may send only LIST */
     {"/firn/join/", ALLOW},     /* the invitation decides */
     {"/firn/relay/", ALLOW},    /* both ends authenticate each other */
     /* `messages` decides about each type. */

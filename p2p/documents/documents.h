@@ -323,6 +323,9 @@ void doc_sync(struct doc *doc, const struct node_addr *peer, doc_sync_fn *done,
  * known to have the document? */
 bool doc_has_peer(const struct doc *doc, const struct node_id *peer);
 
+/* Is the peer a gossip neighbour in the document's topic? */
+bool doc_has_neighbor(const struct doc *doc, const struct node_id *peer);
+
 /* Did a ticket with which this node has joined the document name the peer? */
 bool doc_has_origin(const struct doc *doc, const struct node_id *peer);
 

@@ -65,13 +65,18 @@ void members_set_role(struct doc *doc)
         gossip_set_role(doc->live.topic, role);
 }
 
+bool doc_has_neighbor(const struct doc *doc, const struct node_id *peer)
+{
+    const struct partner *p = map_get(&doc->partners.by_id, peer);
+
+    return p != NULL && p->is_neighbor;
+}
+
 static bool is_leader_neighbor(const struct docs *d, const struct node_id *id)
 {
     const struct doc *leader = docs_shared(d, d->cfg.shared[0].name);
-    const struct partner *p =
-        leader != NULL ? map_get(&leader->partners.by_id, id) : NULL;
 
-    return p != NULL && p->is_neighbor;
+    return leader != NULL && doc_has_neighbor(leader, id);
 }
 
 static void add_member(struct doc *doc, const struct node_addr *peer)

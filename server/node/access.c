@@ -758,6 +758,7 @@ static bool is_cluster_protocol(const char *alpn)
            strcmp(alpn, NODE_PROGRESS_ALPN) == 0 ||
            strcmp(alpn, NODE_REPORTS_ALPN) == 0 ||
            strcmp(alpn, NODE_ACCESS_ALPN) == 0 ||
+           strcmp(alpn, NODE_FILES_ALPN) == 0 ||
            strcmp(alpn, NODE_LOGS_ALPN) == 0;
 }
 

@@ -159,6 +159,8 @@ static void notify_raft(const struct node *n, bool is_new)
 {
     if (n->raft.changed != NULL)
         n->raft.changed(is_new, n->raft.arg);
+    if (n->files.members_changed != NULL)
+        n->files.members_changed(n->files.arg);
     if (n->images.members_changed != NULL)
         n->images.members_changed(n->images.arg);
 }

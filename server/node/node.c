@@ -433,6 +433,8 @@ void node_docs_member(const struct peer *peer, bool is_there, void *arg)
     node_peers_find(&at, n);
     if (n->docs != NULL)
         docs_member(n->docs, &at, is_there);
+    if (n->files.link != NULL)
+        n->files.link(&peer->id, is_there, n->files.arg);
     if (n->images.members_changed != NULL)
         n->images.members_changed(n->images.arg);
 }

@@ -206,6 +206,7 @@ struct node_watch {
 #define NODE_CALLS_ALPN "/firn/http/1"
 #define NODE_SERVICES_ALPN "/firn/service/1" /* calls of registered services */
 #define NODE_LOGS_ALPN "/firn/logs/1" /* likewise; see server/logs/exchange.h */
+#define NODE_FILES_ALPN "/firn/files/1" /* likewise; see server/files/ */
 /* Likewise; their modules are below server/fleet/. */
 #define NODE_DRAIN_ALPN "/firn/drain/1"       /* holds/drain_wire.h */
 #define NODE_PROGRESS_ALPN "/firn/progress/1" /* rollout/ */
@@ -229,6 +230,15 @@ struct node_raft {
     void *arg;
 };
 #define NODE_VOTERS_MAX 10
+
+/* The list of files (server/files/files.h), which only the daemon has. The functions may be NULL. */
+struct node_files {
+    struct node_calls calls;
+    /* The node has another cluster, or its member list has changed. */
+    void (*members_changed)(void *arg);
+    void (*link)(const struct node_id *member, bool is_up, void *arg);
+    void *arg;
+};
 
 /* The placement of images (images/copies.h), which only the daemon has. */
 struct node_images {
@@ -299,6 +309,7 @@ struct node {
     struct node_watch watch;
     struct node_calls calls, logs, drains, progress, reports, logins;
     struct node_raft raft;
+    struct node_files files;
     struct node_images images;
     struct node_tunnels tunnels;
     struct node_catalogue catalogue;

@@ -97,7 +97,7 @@ static void set_advertised(const struct config_texts *t,
 
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
-    struct quic_protocol protocols[13 + NODE_DOCS_PROTOCOLS] = {
+    struct quic_protocol protocols[14 + NODE_DOCS_PROTOCOLS] = {
         transfers_protocol(n->transfers),
         transfers_trees_protocol(n->transfers),
         peers_protocol(n->peers),
@@ -122,6 +122,10 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
          .is_low_volume = true,
          .accept = accept_call,
          .arg = &n->logins},
+        {.alpn = NODE_FILES_ALPN,
+         .is_low_volume = true,
+         .accept = accept_call,
+         .arg = &n->files.calls},
         {.alpn = NODE_LOGS_ALPN,
          .is_low_volume = true,
          .accept = accept_call,
@@ -130,7 +134,7 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 13);
+    node_docs_protocols(n, protocols + 14);
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;
     if (n->p2p.listen_len > 0) {

@@ -72,7 +72,7 @@ static const char *const protocols[] = {
     JOIN_ALPN,         RELAY_ALPN,       NODE_CALLS_ALPN,   NODE_SERVICES_ALPN,
     NODE_LOGS_ALPN,    SYNC_ALPN,        SYNC_STREAMS_ALPN, GOSSIP_ALPN_ZERO,
     GOSSIP_ALPN_ONE,   RAFT_ALPN,        NODE_DRAIN_ALPN,   NODE_PROGRESS_ALPN,
-    NODE_REPORTS_ALPN, NODE_ACCESS_ALPN,
+    NODE_REPORTS_ALPN, NODE_ACCESS_ALPN, NODE_FILES_ALPN,
 };
 
 /* The id of FUZZ_PEER, and the hashes of add_blob() and of two blobs that the corpus delivers. */

@@ -27,12 +27,12 @@ NODE = {*P2P, "server/config", "server/auth", "server/node"}
 KEYS = {"images", "raft", *fleet("kv")}
 FLEET = KEYS | fleet("release", "hosts", "configurations", "rollout", "holds",
                      "import", "nbd", "access")
-API = {*NODE, "unpack", "delta", "server/origin", "server/http",
+API = {*NODE, "unpack", "delta", "server/origin", "server/http", "server/files",
        "server/services", "server/logs", "server/forward", "server/uploads",
        "server/findings", "server/daemon.h", "server/fleet/modules.h"}
 DAEMON = {*NODE, "server/nat", "server/http", "server/services", "server/logs",
           "server/forward", "server/uploads", "server/findings", "server/api",
-          "server/daemon.h"}
+          "server/files", "server/daemon.h"}
 CLI = {*LOW, "formats", "store", "trust", "unpack", "delta"}  # need no node
 # module: our modules that it may include besides itself
 ARROWS: dict[str, set[str]] = {
@@ -63,6 +63,7 @@ ARROWS: dict[str, set[str]] = {
     "server/node": {*P2P, "server/config", "server/auth"},
     "server/origin": {*LOW, "formats", "limits", "store", "unpack"},
     "server/nat": {*NODE, "server/origin"},
+    "server/files": NODE,
     "server/logs": NODE,
     "server/services": NODE,
     "server/http": NODE,
@@ -98,7 +99,7 @@ ARROWS: dict[str, set[str]] = {
 # files begin, the only headers of the fleet that those files may include).
 CORE: list[tuple[str, set[str]]] = [
     (r"server/(config|auth|node|http|uploads)/", set()),
-    (r"server/(origin|nat|logs|services|forward)/", set()),
+    (r"server/(origin|nat|files|logs|services|forward)/", set()),
     (r"server/(check|signals)\.|server/daemon\.h", set()),
     (r"server/api/(docs|folders)/", set()),
     (r"server/api/status/metrics", {"server/fleet/hosts/hosts.h"}),
@@ -151,7 +152,7 @@ FOREIGN = [
 # lead to it, and gets its name from the view through node_name_of().
 HOST_SOURCES = [
     (r"node_is_online|node_name_of",
-     r"(node|logs|services|forward|fleet/(kv|release|access))/"),
+     r"(node|files|logs|services|forward|fleet/(kv|release|access))/"),
     (r"fleet_view_is_complete|core_is_(reachable|out_of_view)", r"node/"),
     # The choice of voters must not depend on keys, which need voters.
     (r"record_read_links", r"node/|fleet/kv/kv\.c"),
