@@ -50,7 +50,10 @@ static const struct {
 } cmd_tables[] = {
     {collections_commands, "Files and images"},
     {get_commands, NULL},
+    {add_commands, NULL},
+    {remove_commands, NULL},
     {blobs_commands, NULL},
+    {tags_commands, NULL},
     {shares_commands, NULL},
     {uploads_commands, NULL},
     {images_commands, NULL},

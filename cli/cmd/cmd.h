@@ -32,6 +32,7 @@ struct cmd {
 #define CMD_MANY ((size_t)-1)
 
 /* Each table ends with an entry whose name is NULL. */
+extern const struct cmd add_commands[];
 extern const struct cmd audit_commands[];
 extern const struct cmd backup_commands[];
 extern const struct cmd blobs_commands[];
@@ -56,11 +57,13 @@ extern const struct cmd owner_commands[];
 extern const struct cmd peers_commands[];
 extern const struct cmd publish_commands[];
 extern const struct cmd publisher_commands[];
+extern const struct cmd remove_commands[];
 extern const struct cmd restore_commands[];
 extern const struct cmd services_commands[];
 extern const struct cmd settings_commands[];
 extern const struct cmd shares_commands[];
 extern const struct cmd status_commands[];
+extern const struct cmd tags_commands[];
 extern const struct cmd tokens_commands[];
 extern const struct cmd topology_commands[];
 extern const struct cmd transfers_commands[];

@@ -43,10 +43,6 @@ void files_format_count(uint64_t items, uint64_t folders,
 ERR_RESULT enum err folder_list(struct cli *c, const char *word,
                                 struct errmsg *em);
 
-/* ---- remove.c ---- */
-
-cmd_fn cmd_rm;
-
 /* ---- shadowed.c ---- */
 
 /* On a terminal, warn for each argument of the command `verb` whose name an older tag hides. */

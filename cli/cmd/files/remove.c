@@ -243,7 +243,41 @@ static enum err resolve_argument(struct cli *c, const char *word,
     return e;
 }
 
-enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     return resolve_each_with(c, o, 0, "rm", resolve_argument, remove_one);
 }
+
+/* ---- options and help ---- */
+
+static const struct opt rm_options[] = {
+    {"force", 'f', NULL, OPT_NOTHING,
+     "also remove tagged files, and their tags"},
+    {"name", 0, "NAME", OPT_NOTHING, "remove only this name of WHAT"},
+    {0},
+};
+
+const struct cmd remove_commands[] = {
+    {.name = "rm",
+     .synopsis = "WHAT...",
+     .summary = "remove files and folders from the node",
+     .help =
+         "Remove files and folders from the node. Without --force, the "
+         "command\n"
+         "refuses content that a tag, a folder, a document or an image needs.\n"
+         "\n"
+         "A file name removes only that name, and the content stays while\n"
+         "anything else needs it. With --force, the last name also removes\n"
+         "your tags. To choose among several versions of a name, run\n"
+         "`firn rm HASH --name NAME`.\n"
+         "\n"
+         "A hash or a tag deletes the content itself, with all its names. "
+         "With\n"
+         "--force, the folders and documents that need it lose it too.",
+     .options = rm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_THINGS,
+     .exec = cmd_rm},
+    {0},
+};

@@ -1,16 +1,70 @@
-/* firn shares. */
+/* firn ticket and firn shares. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "cli/client/resolve.h"
+#include "cli/cmd/collections.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/home_relay.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
 #define ID_DIGITS_MIN 8
+
+/* ---- firn ticket ---- */
+
+static enum err print_ticket(const struct cli *c, const json_t *v)
+{
+    if (c->json)
+        return cli_print_json(v);
+    term_line(stdout, api_str(v, "ticket"));
+    return ERR_OK;
+}
+
+static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
+                             struct errmsg *em)
+{
+    path_auto_t p = {0};
+    struct resolved resolved;
+    bool is_sequence;
+    enum err e = resolve_local(c, opts_arg(o, 0), &resolved, em);
+
+    if (e != ERR_OK)
+        return e;
+    is_sequence = opts_has(o, "sequence") || resolved.is_collection;
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, resolved.hash);
+    path_fixed(&p, "/ticket");
+    path_query(&p, "format", opts_has(o, "endpoint") ? "endpoint" : NULL);
+    path_query(&p, "sequence", is_sequence ? "true" : NULL);
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    /* In a pipe the ticket has no name by default, because scripts rely on
+     * `firn get` writing no file for it. */
+    if (e == ERR_OK &&
+        (opts_has(o, "named") || (term_is_tty(stdout) && !c->json)))
+        label_ticket(*out, resolved.name, 0);
+    if (e == ERR_OK) {
+        home_relay_warn(c, api_str(*out, "ticket"));
+        cli_note_share(c, *out, resolved.hash);
+    }
+    return e;
+}
+
+static enum err cmd_ticket(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    json_auto_t *v = NULL;
+    enum err e = query_ticket(c, o, &v, em);
+
+    if (e == ERR_OK)
+        e = print_ticket(c, v);
+    else
+        err_wrap(em, "ticket %s", opts_arg(o, 0));
+    return e;
+}
 
 /* ---- listing ---- */
 
@@ -192,12 +246,42 @@ static enum err cmd_shares(struct cli *c, const struct opts *o,
 
 /* ---- options and help ---- */
 
+static const struct opt ticket_options[] = {
+    {"named", 0, NULL, OPT_NOTHING,
+     "include the file name (default on a terminal)"},
+    {"endpoint", 'e', NULL, OPT_NOTHING,
+     "print only the node's ticket, for iroh 1.x"},
+    {"sequence", 's', NULL, OPT_NOTHING,
+     "treat WHAT as a hash list; include its entries"},
+    {0},
+};
+
 static const struct opt shares_options[] = {
     {"revoke", 0, "SHARE", OPT_THINGS, "revoke the share with this name or id"},
     {0},
 };
 
 const struct cmd shares_commands[] = {
+    {.name = "ticket",
+     .synopsis = "WHAT",
+     .summary = "share a stored file or folder and print its ticket",
+     .help =
+         "Print a ticket with which another node can download WHAT from this\n"
+         "node, using `firn get` or iroh 0.35. The command also creates a\n"
+         "share: anyone who has the ticket can download for a week,\n"
+         "or until `firn shares --revoke` revokes the share. Creating a\n"
+         "share requires the scope blobs:write; without that scope, the\n"
+         "ticket grants no access.\n"
+         "\n"
+         "In all commands, WHAT is a complete hash, a tag, a file name, or\n"
+         "the first 8 or more digits of a hash. These interpretations are\n"
+         "tried in that order. If WHAT is ambiguous, the command lists the\n"
+         "matches and does nothing.",
+     .options = ticket_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_THINGS,
+     .exec = cmd_ticket},
     {.name = "shares",
      .synopsis = "",
      .summary = "list or revoke the shares of this node",
