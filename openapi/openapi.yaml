@@ -1379,6 +1379,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
+        - {name: here, in: query, description: List what this node stores., schema: {type: boolean, default: false}}
         - name: versions
           in: query
           description: |
@@ -1450,11 +1451,11 @@ paths:
                 total: {items: 1, folders: 1, files: 41, bytes: 339738624}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
-  /api/v1/files/{hash}:
+  /api/v1/blobs/{hash}/file:
     parameters:
       - {$ref: "#/components/parameters/Hash"}
     get:
-      operationId: getFile
+      operationId: getBlobFile
       security: [{token: ["blobs:read"]}]
       tags: [blobs]
       summary: Get the metadata of a file or folder
@@ -1469,7 +1470,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
-  /api/v1/files/{hash}/holds:
+  /api/v1/blobs/{hash}/holds:
     parameters:
       - {$ref: "#/components/parameters/Hash"}
     get:
@@ -1504,7 +1505,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
-  /api/v1/files/{hash}/entries:
+  /api/v1/blobs/{hash}/entries:
     parameters:
       - {$ref: "#/components/parameters/Hash"}
     get:
@@ -9562,7 +9563,7 @@ components:
         allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that is not holes."}
         state: {$ref: "#/components/schemas/BlobState", description: A folder is complete if all of its files are.}
         cached: {type: boolean, description: The node evicts it when it needs space.}
-        listed: {type: boolean, description: "It appears in `GET /api/v1/files`."}
+        listed: {type: boolean, description: "It appears in `GET /api/v1/files?here=true`."}
         current: {type: boolean, description: "Only in a list with `versions` or `name`. False for a replaced version, and for an item without a name."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         added: {$ref: "#/components/schemas/Time"}
@@ -11357,6 +11358,12 @@ components:
         - blob_not_found
         - collection_not_found
         - file_not_found
+        - foreign_file
+        - folder_conflict
+        - wrong_owner
+        - list_unavailable
+        - file_clock
+        - file_unavailable
         - service_not_found
         - token_not_found
         - cluster_not_found

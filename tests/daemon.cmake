@@ -11,12 +11,12 @@ endif()
 # A subject is a folder of tests/node. Each of these two lists names a test of every subject:
 # the one for scripts/test --quick, and those that .ci/run runs under ASan.
 set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders configs/publish
-  docs/values http/socket images/formats import/origin_resume network/identity
+  docs/values files/api http/socket images/formats import/origin_resume network/identity
   programs/process services/registry status/daily_jobs uploads/protocol)
 set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/removal blobs/swarm browser/uploads
   auth/cluster_logins cli/failover cli/many_files cluster/kv_leaders cluster/retire
   configs/faults configs/health configs/publish
-  configs/stages docs/contract docs/hostile docs/map http/contract http/malformed http/streams
+  configs/stages docs/contract docs/hostile docs/map files/api http/contract http/malformed http/streams
   images/contract
   images/drain images/holds images/host_reports images/nbd images/neighbours
   images/releases images/rollout import/imports

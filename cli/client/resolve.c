@@ -49,8 +49,9 @@ static void describe_match(struct cli *c, const json_t *match,
                            struct match_facts *out)
 {
     struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/files/",
-                      .name = api_str(match, "hash")};
+                      .prefix = "/api/v1/blobs/",
+                      .name = api_str(match, "hash"),
+                      .suffix = "/file"};
     uint64_t size = is_collection(match) ? SIZE_UNKNOWN
                                          : api_u64(match, "size", SIZE_UNKNOWN);
     uint64_t added_ms, now_ms = clock_wall_ms();

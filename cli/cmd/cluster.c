@@ -248,7 +248,7 @@ static void warn_if_open(struct cli *c)
 /* Until it entered the cluster, the node served only what it had shared. */
 static void note_files_open_to_members(struct cli *c)
 {
-    json_auto_t *files = api_hint(c, "/api/v1/files?limit=1");
+    json_auto_t *files = api_hint(c, "/api/v1/files?here=true&limit=1");
 
     if (json_array_size(json_object_get(files, "items")) > 0)
         cli_note(c, "Every member can download all files of this node; `firn "

@@ -1009,8 +1009,10 @@ static void describe(const struct file_list *l, bool counts_links, char *out,
  * figure is therefore smaller than the folder, replace `out` with a text that has both. */
 static void describe_folder_size(const struct get_job *g, char *out, size_t cap)
 {
-    struct thing t = {
-        .method = "GET", .prefix = "/api/v1/files/", .name = g->src->hash};
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = g->src->hash,
+                      .suffix = "/file"};
     uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0), bytes;
     char size[HUMAN_SIZE], part[HUMAN_SIZE];
     struct transfer_view view;

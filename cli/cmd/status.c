@@ -300,7 +300,7 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
     if (s->storage != NULL && (c->json || (term_is_tty(stdout) && !c->quiet)))
         s->cache = api_hint(c, "/api/v1/cache");
     if (s->storage != NULL && term_is_tty(stdout) && !c->json && !c->quiet)
-        s->files = api_hint(c, "/api/v1/files?sort=hash&limit=1");
+        s->files = api_hint(c, "/api/v1/files?here=true&sort=hash&limit=1");
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/transfers/stats", NULL, &s->stats, em);
     if (e == ERR_OK)

@@ -114,13 +114,13 @@ ROUTE("GET", V1 "/providers", "getProviders", "hashes timeout cursor limit",
       BODY_NONE, SCOPE_BLOBS_READ, handle_providers)
 
 ROUTE("GET", V1 "/files", "listFiles",
-      "cursor limit q name versions sort order state hashes holders", BODY_NONE,
-      SCOPE_BLOBS_READ, handle_file_list)
-ROUTE("GET", V1 "/files/{hash}", "getFile", "holders", BODY_NONE,
+      "here cursor limit q name versions sort order state hashes holders",
+      BODY_NONE, SCOPE_BLOBS_READ, handle_file_list)
+ROUTE("GET", V1 "/blobs/{hash}/file", "getBlobFile", "holders", BODY_NONE,
       SCOPE_BLOBS_READ, handle_file_get)
-ROUTE("GET", V1 "/files/{hash}/holds", "getFileHolds", "", BODY_NONE,
+ROUTE("GET", V1 "/blobs/{hash}/holds", "getFileHolds", "", BODY_NONE,
       SCOPE_BLOBS_READ, handle_file_holds)
-ROUTE("GET", V1 "/files/{hash}/entries", "listFolderEntries",
+ROUTE("GET", V1 "/blobs/{hash}/entries", "listFolderEntries",
       "cursor limit path path_b64 q", BODY_NONE, SCOPE_BLOBS_READ,
       handle_file_entries)
 ROUTE("GET", V1 "/shares", "listShares", "content cursor limit", BODY_NONE,

@@ -71,9 +71,28 @@
       "The folder is not on this node",                                        \
       "Fetch the collection with POST /api/v1/transfers. If the blob is not "  \
       "a collection, read it from /api/v1/blobs/{hash}.")                      \
-    X(FILE_NOT_FOUND, "file_not_found", 404, false,                            \
-      "The folder does not contain this file",                                 \
-      "GET /api/v1/collections/{hash} lists the files.")                       \
+    X(FILE_NOT_FOUND, "file_not_found", 404, false, "The file does not exist", \
+      "GET /api/v1/files lists the files, and format=json lists a folder.")    \
+    X(FOREIGN_FILE, "foreign_file", 409, false,                                \
+      "Another member wrote the current version of the file",                  \
+      "Choose another name, or repeat the request without only_own=true.")     \
+    X(FOLDER_CONFLICT, "folder_conflict", 409, false,                          \
+      "The name conflicts with a folder",                                      \
+      "Choose another name, or replace or delete the complete folder.")        \
+    X(WRONG_OWNER, "wrong_owner", 409, false,                                  \
+      "The file was not written by its expected owner",                        \
+      "Write the file again on the owner, or read it without `owner`.")        \
+    X(LIST_UNAVAILABLE, "list_unavailable", 503, true,                         \
+      "The node cannot determine the current files of the cluster",            \
+      "Start the members that `detail` refers to. On a full member, "          \
+      "local=true uses the node's own list, which may be outdated.")           \
+    X(FILE_CLOCK, "file_clock", 503, true,                                     \
+      "The clocks of the members differ too much",                             \
+      "Compare `date -u` on the members, correct the wrong clock, and try "    \
+      "again. `firn doctor` checks the clocks.")                               \
+    X(FILE_UNAVAILABLE, "file_unavailable", 503, true,                         \
+      "No reachable member has the content of the file",                       \
+      "Start a member that has a copy, or write the file again.")              \
     X(TAG_NOT_FOUND, "tag_not_found", 404, false, "The tag does not exist",    \
       "GET /api/v1/tags lists all tags.")                                      \
     X(IMAGE_NOT_FOUND, "image_not_found", 404, false,                          \
@@ -295,7 +314,7 @@
       "The path does not support this method",                                 \
       "The Allow header lists the supported methods.")                         \
     X(BLOB_TAGGED, "blob_tagged", 409, false, "The file is still in use",      \
-      "GET /api/v1/files/{hash}/holds lists what needs the blob.")             \
+      "GET /api/v1/blobs/{hash}/holds lists what needs the blob.")             \
     X(BLOB_PARTIAL, "blob_partial", 409, true,                                 \
       "The file is incomplete on this node",                                   \
       "Request a byte range that the blob's status lists as present, or "      \

@@ -57,7 +57,7 @@ static json_t *query_batch(struct file_events *f, size_t len)
     const char *separator = "";
     path_auto_t p = {0};
 
-    path_start(&p, "/api/v1/files?hashes=");
+    path_start(&p, "/api/v1/files?here=true&hashes=");
     for (size_t i = 0; i < len; i++) {
         const char *hash = api_str(
             json_object_get(json_array_get(f->queue, i), "data"), "hash");
@@ -188,7 +188,7 @@ enum err file_events_follow(struct cli *c, const struct events_filter *filter,
         return e;
     f.queue = json_array();
     f.names = json_object();
-    path_start(&p, "/api/v1/files?sort=added&order=desc&limit=1000");
+    path_start(&p, "/api/v1/files?here=true&sort=added&order=desc&limit=1000");
     json_decref(query_files(&f, &p));
     own.fn = on_event;
     own.on_tick = on_tick;

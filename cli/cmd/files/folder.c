@@ -128,7 +128,7 @@ static enum err list_level(struct level *l, const char *root, const char *below,
                            struct errmsg *em)
 {
     struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/files/",
+                      .prefix = "/api/v1/blobs/",
                       .name = l->hash,
                       .suffix = "/entries?limit=1"};
     json_auto_t *top = NULL;
@@ -201,7 +201,7 @@ static enum err check_inner_folder(struct cli *c, const char *hash,
     path_auto_t p = {0};
     enum err e;
 
-    path_start(&p, "/api/v1/files/");
+    path_start(&p, "/api/v1/blobs/");
     path_segment(&p, hash);
     path_fixed(&p, "/entries");
     path_query(&p, "path", name);
@@ -226,6 +226,7 @@ static enum err search_folder(struct cli *c, const char *name,
     size_t i;
 
     path_start(&p, "/api/v1/files");
+    path_query(&p, "here", "true");
     path_query(&p, "q", name);
     path_fixed(&p, "&sort=added&order=desc&limit=20");
     e = api_find(c, path_text(&p), API_ABSENT("invalid_request"), &page, em);

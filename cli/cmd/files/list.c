@@ -294,7 +294,7 @@ static json_t *query_holders(struct cli *c, const struct file_row *rows,
 {
     path_auto_t p = {0};
 
-    path_start(&p, "/api/v1/files?holders=true&hashes=");
+    path_start(&p, "/api/v1/files?here=true&holders=true&hashes=");
     for (size_t i = 0; i < len && i < HOLDERS_BATCH; i++) {
         path_fixed(&p, i > 0 ? "," : "");
         path_segment(&p, rows[i].hash);
@@ -421,6 +421,7 @@ static enum err walk_blobs(struct file_listing *l, struct errmsg *em)
     enum err e = partial != NULL ? ERR_OK : ERR_NOMEM;
 
     path_start(&files, "/api/v1/files");
+    path_query(&files, "here", "true");
     path_query(&files, "state", "partial");
     if (e == ERR_OK && (state != NULL || l->c->json || !l->c->quiet))
         e = pages_walk(l->c, &files, note_partial, l, em);
@@ -447,6 +448,7 @@ static enum err walk_files(struct file_listing *l, struct errmsg *em)
     path_auto_t p = {0};
 
     path_start(&p, "/api/v1/files");
+    path_query(&p, "here", "true");
     path_query(&p, "sort", "hash");
     path_query(&p, "state", opts_value(l->o, "state"));
     path_query(&p, "q", opts_value(l->o, "tag"));

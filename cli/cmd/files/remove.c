@@ -48,8 +48,10 @@ static enum err hint_search_folder(const json_t *folder, void *arg)
 static void hint_enclosing_folder(struct cli *c, const char *hash,
                                   struct errmsg *em)
 {
-    struct thing t = {
-        .method = "GET", .prefix = "/api/v1/files/", .name = hash};
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .suffix = "/file"};
     struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
     json_auto_t *file = thing_hint(c, &t);
     const json_t *folder = json_object_get(file, "part_of");

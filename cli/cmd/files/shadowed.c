@@ -23,7 +23,7 @@ void shadowed_warn(const struct cli *c, const struct opts *o, const char *verb)
 
     if (!term_is_tty(stderr) || opts_has(o, "tag"))
         return;
-    list = api_hint(c, "/api/v1/files?versions=shadowed&limit=1000");
+    list = api_hint(c, "/api/v1/files?here=true&versions=shadowed&limit=1000");
     json_array_foreach(json_object_get(list, "items"), i, file)
     {
         const char *name = api_str(file, "name");

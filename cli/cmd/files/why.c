@@ -86,7 +86,7 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
 {
     struct resolved what = {0};
     struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/files/",
+                      .prefix = "/api/v1/blobs/",
                       .name = what.hash,
                       .suffix = "/holds"};
     json_auto_t *response = NULL;

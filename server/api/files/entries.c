@@ -1,4 +1,4 @@
-/* GET /files/{hash}/entries: one level of a folder, or a search below it.
+/* GET /blobs/{hash}/entries: one level of a folder, or a search below it.
  *
  * In the order of paths, everything below a folder is one range of entries. A row of the response
  * is such a range, or a single entry. Only the files in the rows of the page are looked up, and for

@@ -1,4 +1,4 @@
-/* GET /files and GET /files/{hash}. One job runs these steps:
+/* GET /files?here=true and GET /blobs/{hash}/file. One job runs these steps:
  *
  *   summarize the collections -> search, unless the hashes are given -> describe each hash
  *   -> ask the peers, with holders=true */

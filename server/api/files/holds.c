@@ -1,4 +1,4 @@
-/* GET /files/{hash}/holds: why this node keeps a file, and the commands that release it. */
+/* GET /blobs/{hash}/holds: why this node keeps a file, and the commands that release it. */
 #include "server/api/files/holds.h"
 
 #include <stdio.h>

@@ -40,7 +40,7 @@ struct summarizer {
 
 /* ---- on a worker -----------------------------------------------------------*/
 
-static bool is_verified(struct blob *b)
+bool summarize_is_verified(struct blob *b)
 {
     uint64_t size = blob_size(b, NULL), groups = tree_groups(size);
 
@@ -79,27 +79,37 @@ static void name_by_entries(const struct collection *list,
             (const char *)tops[1].ptr, len > 2 ? " and more" : "");
 }
 
-/* ERR_PARSE: the sequence is not a collection. ERR_NOT_FOUND: the metadata is missing. */
+enum err summarize_parse(struct blob *metadata, uint64_t children,
+                         struct collection *out)
+{
+    if (metadata != NULL && blob_size(metadata, NULL) > COLLECTION_MAX_BYTES)
+        return ERR_PARSE;
+    if (metadata == NULL || !summarize_is_verified(metadata))
+        return ERR_NOT_FOUND;
+    if (blob_data(metadata) == NULL)
+        return ERR_PARSE;
+    return collection_parse(blob_data(metadata), blob_size(metadata, NULL),
+                            children, out);
+}
+
+bool summarize_is_single(const struct collection *list)
+{
+    return list->len == 1 && list->files == 1 &&
+           list->entries[0].fault == NULL &&
+           manifest_top(&list->entries[0].path).len ==
+               list->entries[0].path.len;
+}
+
 static enum err read_names(struct blob *metadata, uint64_t children,
                            struct store_summary *out)
 {
     struct collection list;
-    enum err e;
+    enum err e = summarize_parse(metadata, children, &list);
 
-    if (metadata != NULL && blob_size(metadata, NULL) > COLLECTION_MAX_BYTES)
-        return ERR_PARSE;
-    if (metadata == NULL || !is_verified(metadata))
-        return ERR_NOT_FOUND;
-    if (blob_data(metadata) == NULL)
-        return ERR_PARSE;
-    e = collection_parse(blob_data(metadata), blob_size(metadata, NULL),
-                         children, &list);
     if (e != ERR_OK)
         return e;
     name_by_entries(&list, out->name);
-    out->is_single =
-        list.len == 1 && list.files == 1 && list.entries[0].fault == NULL &&
-        manifest_top(&list.entries[0].path).len == list.entries[0].path.len;
+    out->is_single = summarize_is_single(&list);
     collection_clear(&list);
     return ERR_OK;
 }
@@ -112,7 +122,7 @@ static void read_collection(void *arg)
     uint64_t len = blob_size(s->sequence, NULL) / HASH_SIZE;
     enum err e;
 
-    if (len == 0 || !is_verified(s->sequence))
+    if (len == 0 || !summarize_is_verified(s->sequence))
         return;
     e = read_names(s->metadata, len, f);
     s->has_names = e == ERR_OK || e == ERR_PARSE;

@@ -85,7 +85,7 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     await receiver.fetch({ ticket: await sender.ticket(hash), max_bps: 500_000 });
     await receiver.api('GET', `/blobs/${hash}/providers`);
     await receiver.succeed(['ls']);
-    await receiver.api('GET', '/files?holders=true');
+    await receiver.api('GET', '/files?here=true&holders=true');
     assert.equal(await hashFrames(neighbour, receiver), 0);
 
     assert.equal(await finds(receiver, randomBytes(32).toString('hex')), false);

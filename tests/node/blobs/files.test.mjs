@@ -18,12 +18,12 @@ let other;
 let photos; // the hash of a folder
 const { expect, refused } = contract.calls(() => node);
 
-const list = async (query = '') => (await expect(200, 'listFiles', `${API}/files?${query}`)).body;
+const list = async (query = '') => (await expect(200, 'listFiles', `${API}/files?here=true&${query}`)).body;
 const names = async (query) => (await list(query)).items.map((file) => file.name);
 const describe = async (hash, query = '') =>
-  (await expect(200, 'getFile', `${API}/files/${hash}?${query}`)).body;
+  (await expect(200, 'getBlobFile', `${API}/blobs/${hash}/file?${query}`)).body;
 const entries = async (hash, query = '') =>
-  (await expect(200, 'listFolderEntries', `${API}/files/${hash}/entries?${query}`)).body;
+  (await expect(200, 'listFolderEntries', `${API}/blobs/${hash}/entries?${query}`)).body;
 
 const addPiece = async (body) => (await node.api('POST', '/blobs?keep=cache', { body })).hash;
 
@@ -84,13 +84,13 @@ test('a folder is listed one level at a time', async () => {
   assert.deepEqual((await entries(photos, 'path=photos/empty')).items, []);
   assert.deepEqual((await entries(photos, 'q=cat')).items.map((it) => it.path), ['photos/2026/Cat.jpg']);
   for (const path of ['photos/20', 'photos/b.jpg', 'photos/a'])
-    await refused(404, 'file_not_found', 'listFolderEntries', `${API}/files/${photos}/entries?path=${path}`);
+    await refused(404, 'file_not_found', 'listFolderEntries', `${API}/blobs/${photos}/entries?path=${path}`);
 });
 
 test('a downloaded folder and its uploads have its name', async () => {
   const ticket = await node.ticket(photos, { named: true });
   await other.fetch({ ticket, keep: 'collection' });
-  const [copy, ...more] = (await other.api('GET', '/files')).items;
+  const [copy, ...more] = (await other.api('GET', '/files?here=true')).items;
   assert.deepEqual([copy.name, copy.size, copy.state, more], ['photos', 300_016, 'complete', []]);
   const { items } = await node.api('GET', '/transfers?direction=upload');
   assert.deepEqual([...new Set(items.map((it) => it.part_of?.name ?? it.name))], ['photos']);
@@ -124,6 +124,6 @@ test('a folder with a damaged file is partial', async () => {
 test('a collection that was fetched without keep is recognised', async () => {
   const hash = await addFolder({ 'loose.txt': 'loose' });
   await other.fetch({ ticket: await node.ticket(hash, { sequence: true }) });
-  const file = await other.api('GET', `/files/${hash}`);
+  const file = await other.api('GET', `/blobs/${hash}/file`);
   assert.deepEqual([file.name, file.kind, file.format, file.size], ['loose.txt', 'file', 'hash_seq', 5]);
 });

@@ -198,13 +198,13 @@ test('in a script, the hash of a folder stands for its files', async (t) => {
 
   const kept = await collect('book/2.txt', 'two');
   await asker.succeed(['get', '--keep', kept]);
-  assert.equal((await asker.api('GET', `/files/${kept}`)).held_bytes, 3);
+  assert.equal((await asker.api('GET', `/blobs/${kept}/file`)).held_bytes, 3);
 
   writeFileSync(join(cwd, 'page'), 'x'.repeat(64));
   const sent = JSON.parse(await left.output(['send', '--json', 'page'], { cwd }));
   await asker.succeed(['get', '--keep', sent.ticket, '-o', 'copy'], { cwd });
   assert.equal(read('copy'), read('page'));
-  assert.equal((await asker.api('GET', `/files/${sent.hash}`)).cached, false);
+  assert.equal((await asker.api('GET', `/blobs/${sent.hash}/file`)).cached, false);
   assert.equal(await asker.output(['get', sent.hash]), read('page'));
 });
 

@@ -26,7 +26,7 @@ test('removing one reference', async (t) => {
     return node.succeed([command, join(dir, name)]);
   };
   const read = async (what) => (await node.succeed(['get', what, '-o', '-'])).out;
-  const holdsOf = async (hash) => (await node.api('GET', `/files/${hash}/holds`)).holds;
+  const holdsOf = async (hash) => (await node.api('GET', `/blobs/${hash}/holds`)).holds;
   const kindsOf = async (hash) => (await holdsOf(hash)).map(({ kind }) => kind).join();
   const refusalOf = async (...words) => {
     const result = await node.cli(['rm', ...words]);

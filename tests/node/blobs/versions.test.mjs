@@ -12,7 +12,7 @@ const contract = new Contract();
 async function start(t, options) {
   const node = await Firnd.start(t, options);
   const { expect } = contract.calls(() => node);
-  const list = async (query) => (await expect(200, 'listFiles', `/api/v1/files?${query}`)).body;
+  const list = async (query) => (await expect(200, 'listFiles', `/api/v1/files?here=true&${query}`)).body;
   return {
     node, list,
     add: async (query, body) => (await node.api('POST', `/blobs?${query}`, { body })).hash,

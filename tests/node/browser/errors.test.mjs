@@ -54,9 +54,9 @@ async function fake(t, routes = {}) {
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/files': (request, response, url) => it.answer(response, { json: {
       items: blobs.filter(({ hash }) => url.searchParams.get('hashes')?.includes(hash) ?? true), next: null } }),
-    [`GET /api/v1/files/${byte(1)}`]: { json: { ...blobs[0], holders: [] } },
+    [`GET /api/v1/blobs/${byte(1)}/file`]: { json: { ...blobs[0], holders: [] } },
     [`GET /api/v1/blobs/${byte(1)}/ticket`]: { json: { ticket: `blob${'abc2'.repeat(40)}`, readers: 'anyone', expires: null } },
-    ...Object.fromEntries(blobs.map(({ hash }) => [`GET /api/v1/files/${hash}/holds`, { json: { holds: [] } }])),
+    ...Object.fromEntries(blobs.map(({ hash }) => [`GET /api/v1/blobs/${hash}/holds`, { json: { holds: [] } }])),
     ...Object.fromEntries(blobs.map(({ hash }) => [`GET /api/v1/blobs/${hash}/status`, { json: { names: [] } }])),
     'GET /api/v1/transfers': { json: { items: transfers, next: null } },
     'GET /api/v1/events': (request, response, url) => {
@@ -197,15 +197,15 @@ test('the page', { skip: missing }, async (t) => {
       const it = await fake(tt);
       await open(tt, it);
       await until('it listens', () => it.streams.size === 1);
-      await until('all was read', () => it.count('GET /api/v1/files?limit=50') === 1);
+      await until('all was read', () => it.count('GET /api/v1/files?here=true&limit=50') === 1);
       it.send('reset', { reason: 'gap' });
       await until('all is read again', () =>
         it.requests.filter((r) => r.url === '/api/v1/node').length === 2 &&
         it.count('GET /api/v1/transfers?limit') === 2 &&
-        it.count('GET /api/v1/files?limit=50') === 2);
+        it.count('GET /api/v1/files?here=true&limit=50') === 2);
       for (let i = 0; i < 50; i++) it.send('blob_added', blob(9));
-      await until('the list is read', () => it.count('GET /api/v1/files?limit=50') >= 3);
-      assert.ok(it.count('GET /api/v1/files?limit=50') <= 4);
+      await until('the list is read', () => it.count('GET /api/v1/files?here=true&limit=50') >= 3);
+      assert.ok(it.count('GET /api/v1/files?here=true&limit=50') <= 4);
     });
 
   await t.test('listens once for all tabs, and hands over', async (tt) => {

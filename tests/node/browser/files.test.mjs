@@ -88,7 +88,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     assert.match(await page.getByRole('dialog').innerText(), /other holds \(document team\)\. Only its name is removed/);
     await press('Delete');
     await row(hash).waitFor({ state: 'detached' });
-    assert.deepEqual((await attic.api('GET', `/files/${hash}/holds`)).holds.map(({ kind }) => kind), ['document']);
+    assert.deepEqual((await attic.api('GET', `/blobs/${hash}/holds`)).holds.map(({ kind }) => kind), ['document']);
   });
 
   await t.test('the search finds files and nodes', async () => {

@@ -102,7 +102,7 @@ test('folders on the page', { skip: missing }, async (t) => {
       document.querySelector('main').dispatchEvent(Object.assign(new Event('drop', { bubbles: true }), { dataTransfer }));
     });
     await page.locator('.upload[data-state=failed]', { hasText: /key cannot be read/ }).waitFor();
-    assert.deepEqual((await node.api('GET', '/files?name=locked')).items, []);
+    assert.deepEqual((await node.api('GET', '/files?here=true&name=locked')).items, []);
   });
 
   await t.test('the download of a folder asks before it omits a link', async () => {

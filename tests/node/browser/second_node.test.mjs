@@ -40,7 +40,7 @@ test('the second node', { skip: missing }, async (t) => {
     await goTo(page, 'Transfers');
     await fetchByName('motd.txt');
     await shows('.form-error', /is not in a cluster.*Share the file.*form a cluster/s);
-    await fetchByName((await atlas.api('GET', '/files?q=motd')).items[0].hash);
+    await fetchByName((await atlas.api('GET', '/files?here=true&q=motd')).items[0].hash);
     await shows('.form-error', /or shares it with this node.*Ask the sender to share the file, or form a cluster/s);
     await capture('refused');
     await goTo(page, 'Files');
@@ -103,7 +103,7 @@ test('the second node', { skip: missing }, async (t) => {
       await response.arrayBuffer();
       assert.equal(response.status, status);
     }
-    const listed = (q) => until(`${q} is listed`, async () => (await birch.api('GET', `/files?q=${q}`)).items[0]);
+    const listed = (q) => until(`${q} is listed`, async () => (await birch.api('GET', `/files?here=true&q=${q}`)).items[0]);
     assert.equal((await listed('night')).name, 'nightly');
     assert.equal((await listed(hash)).cached, true);
     await open(birch, '');

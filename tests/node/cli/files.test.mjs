@@ -114,9 +114,9 @@ test('a downloaded folder has an expected size, and ls finds the folders in it',
 
 test('send --to copies to a member without a share', async () => {
   const hash = await atlas.output(['send', '--to', 'birch', 'motd.txt']);
-  const file = await birch.api('GET', `/files/${hash}`);
+  const file = await birch.api('GET', `/blobs/${hash}/file`);
   assert.deepEqual([file.name, file.size, file.state, file.cached], ['motd.txt', 5, 'complete', false]);
-  assert.equal((await atlas.api('GET', `/files/${hash}`)).shared_until, null);
+  assert.equal((await atlas.api('GET', `/blobs/${hash}/file`)).shared_until, null);
   await assertFails(atlas, ['send', '--to', 'elm', 'motd.txt'], code.notFound,
     'send: No node "elm" in this cluster. See `firn nodes`.');
   await assertFails(atlas, ['send', '--to', 'atlas', 'motd.txt'], code.failed,
@@ -214,7 +214,7 @@ test('get shows the same size and name as ls', async (t) => {
   assert.match(await onBirch('ls'), /copy \(1 file\)[^]*empty \(0 files\)/);
   const table = await onBirch('transfers');
   assert.doesNotMatch(table, /[0-9a-f]{12}/);
-  await birch.succeed(['rm', (await birch.api('GET', '/files?q=empty')).items[0].hash]);
+  await birch.succeed(['rm', (await birch.api('GET', '/files?here=true&q=empty')).items[0].hash]);
   assert.equal((await onBirch('transfers')).split('\n').length, table.split('\n').length);
 
   writeFileSync(join(from, 'big'), noise(4 << 20).reverse());

@@ -328,7 +328,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     for (const [kind, , command] of holds.slice(0, -2)) assert.equal((await release(command)).code, 0, kind);
     // The files of the configuration remain as a cached folder.
     await until('the last hold is released', async () => {
-      const { status, body } = await b.call('GET', `/api/v1/files/${image.hash}/holds`);
+      const { status, body } = await b.call('GET', `/api/v1/blobs/${image.hash}/holds`);
       if (status === 200 && body.holds[0].release) await release(body.holds[0].release);
       return status === 404;
     });

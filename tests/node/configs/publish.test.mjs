@@ -492,7 +492,7 @@ test('a replica survives pruning, and is restored after a forced deletion', asyn
     /configuration kept, which `firn publish --delete` deletes\.\n$/);
   for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
   assert.equal(`${await holder.api('GET', `/collections/${hash}/a`)}`, 'kept');
-  assert.equal((await holder.api('GET', `/files/${hash}`)).name, 'config:kept');
+  assert.equal((await holder.api('GET', `/blobs/${hash}/file`)).name, 'config:kept');
   const [file] = (await holder.api('GET', '/configs/kept/content')).items;
   for (const args of [[hash], [file.hash], ['--force', file.hash]]) {
     assert.match((await holder.cli(['rm', ...args])).err, /keeps the file for the configuration kept/);

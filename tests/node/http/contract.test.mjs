@@ -995,23 +995,22 @@ test('clusters and access', async () => {
 });
 
 test('files and folders', async () => {
-  const files = `${API}/files`;
   const { hash } = await node.api('POST', '/collections',
     { json: { entries: [{ path: 'photos/1.jpg', hash: (await node.addBytes(pattern(77))).hash }] } });
-  await expect(200, 'listFiles', `${files}?holders=true`);
-  await expect(200, 'listFiles', `${files}?hashes=${hash},${NOWHERE}`);
+  await expect(200, 'listFiles', `${API}/files?here=true&holders=true`);
+  await expect(200, 'listFiles', `${API}/files?here=true&hashes=${hash},${NOWHERE}`);
   for (const query of ['versions=current', 'versions=all&q=photos', 'versions=shadowed', 'name=photos'])
-    await expect(200, 'listFiles', `${files}?${query}`);
+    await expect(200, 'listFiles', `${API}/files?here=true&${query}`);
   for (const query of ['cursor=x', 'sort=x', 'hashes=x', 'holders=true&limit=101', 'versions=x', 'name=', `name=${'x'.repeat(256)}`,
     'name=a&q=a', 'name=a&versions=shadowed', 'q=a&versions=shadowed'])
-    await refused(400, 'invalid_request', 'listFiles', `${files}?${query}`);
-  await expect(200, 'getFile', `${files}/${hash}?holders=true`);
-  await refused(404, 'blob_not_found', 'getFile', `${files}/${NOWHERE}`);
-  await expect(200, 'getFileHolds', `${files}/${hash}/holds`);
-  await refused(404, 'blob_not_found', 'getFileHolds', `${files}/${NOWHERE}/holds`);
-  await expect(200, 'listFolderEntries', `${files}/${hash}/entries`);
-  await refused(404, 'file_not_found', 'listFolderEntries', `${files}/${hash}/entries?path=x`);
-  await refused(400, 'invalid_request', 'listFolderEntries', `${files}/${hash}/entries?cursor=9`);
+    await refused(400, 'invalid_request', 'listFiles', `${API}/files?here=true&${query}`);
+  await expect(200, 'getBlobFile', `${API}/blobs/${hash}/file?holders=true`);
+  await refused(404, 'blob_not_found', 'getBlobFile', `${API}/blobs/${NOWHERE}/file`);
+  await expect(200, 'getFileHolds', `${API}/blobs/${hash}/holds`);
+  await refused(404, 'blob_not_found', 'getFileHolds', `${API}/blobs/${NOWHERE}/holds`);
+  await expect(200, 'listFolderEntries', `${API}/blobs/${hash}/entries`);
+  await refused(404, 'file_not_found', 'listFolderEntries', `${API}/blobs/${hash}/entries?path=x`);
+  await refused(400, 'invalid_request', 'listFolderEntries', `${API}/blobs/${hash}/entries?cursor=9`);
 });
 
 test('imports', async () => {

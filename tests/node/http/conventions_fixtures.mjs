@@ -197,7 +197,7 @@ export const resources = {
   '/blobs/{hash}': async ({ node }) => ({ params: { hash: await addBlob(node) } }),
   '/uploads/{id}': (world) => addUpload(world, 'uploads'),
   '/image-uploads/{id}': (world) => addUpload(world, 'image-uploads'),
-  '/files/{hash}': async ({ node }) => ({ params: { hash: await addFolder(node) } }),
+  '/blobs/{hash}/entries': async ({ node }) => ({ params: { hash: await addFolder(node) } }),
   '/collections/{hash}': async ({ node }) => ({ params: { hash: await addFolder(node), path: 'a/b' } }),
   '/shares/{id}': addShare,
   '/access/tickets/{id}': addShare,

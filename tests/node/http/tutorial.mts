@@ -66,7 +66,7 @@ export async function tutorial({ nodes, until, equal }: Setup) {
   }));
   equal(await ok(cedar.GET('/api/v1/collections/{hash}/{path}',
     { params: { path: { hash: await download('reports'), path: 'reports/june.bin' } }, parseAs: 'text' })), 'June');
-  const files = await ok(birch.GET('/api/v1/files', { params: { query: { q: 'report', holders: true } } }));
+  const files = await ok(birch.GET('/api/v1/files', { params: { query: { here: true, q: 'report', holders: true } } }));
   equal(files.items.map(({ name }) => name).sort(), ['report.bin', 'reports']);
 
   // 4. Replicate an image

@@ -13,7 +13,7 @@ import { until } from '../lib/wait.mjs';
 const MIB = 1 << 20;
 
 const isStored = async (node, { hash }) => (await node.call('GET', `/api/v1/blobs/${hash}/status`)).body.state === 'complete';
-const holdsOf = async (node, { hash }) => (await node.api('GET', `/files/${hash}/holds`)).holds.map(({ kind }) => kind);
+const holdsOf = async (node, { hash }) => (await node.api('GET', `/blobs/${hash}/holds`)).holds.map(({ kind }) => kind);
 
 test('a consumer with space for three images', async (t) => {
   const dir = tempDir(t);

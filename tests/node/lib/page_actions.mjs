@@ -98,7 +98,7 @@ export const actions = {
   },
 
   'upload a file': ({ node, name }) => ({
-    at: 'files', steps: [{ 'Add files': fileOf(name) }], state: () => lists(node, `/files?q=${name}`, name), usual: true }),
+    at: 'files', steps: [{ 'Add files': fileOf(name) }], state: () => lists(node, `/files?here=true&q=${name}`, name), usual: true }),
   async 'delete a file whose content a document needs'({ node, name }) {
     const body = randomBytes(100);
     const { hash } = await node.api('POST', `/blobs?name=${name}`, { body });
@@ -112,11 +112,11 @@ export const actions = {
     state: () => exists(node, `/tags/${name}-tag`), usual: true }),
   async 'move a tag that hides an upload'({ node, name }) {
     // A tag that an earlier case has left would join the offer.
-    for (const it of (await node.api('GET', '/files?versions=shadowed')).items) await node.api('DELETE', `/tags/${it.name}`);
+    for (const it of (await node.api('GET', '/files?here=true&versions=shadowed')).items) await node.api('DELETE', `/tags/${it.name}`);
     await node.api('POST', `/blobs?tag=${name}`, { body: randomBytes(100) });
     const { hash } = await until('the upload is later than the tag', async () => {
       const file = await addFile(node, name);
-      return await lists(node, '/files?versions=shadowed', name) && file;
+      return await lists(node, '/files?here=true&versions=shadowed', name) && file;
     });
     return { at: 'files', steps: ['Move tag…'], confirm: 'Move', usual: true,
       state: async () => (await node.api('GET', `/tags/${name}`)).hash === hash };

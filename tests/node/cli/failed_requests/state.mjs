@@ -25,7 +25,7 @@ function describeValue({ key, value, ttl_s: ttl }) {
 
 /** For each path of the API, a function that turns its response into facts. `get` reads a further path. */
 const VIEWS = {
-  '/files': ({ items }) => items.filter((file) => !file.tags.some(isReserved)).map((file) => pick(file, 'hash cached')),
+  '/files?here=true': ({ items }) => items.filter((file) => !file.tags.some(isReserved)).map((file) => pick(file, 'hash cached')),
   '/blobs': ({ items }) => items.flatMap(({ hash, names }) => (names ?? []).map((name) => `${name} ${hash}`)),
   '/tags': ({ items }) => items.filter(({ name }) => !isReserved(name)).map((tag) => pick(tag, 'name hash')),
   '/access': ({ peers, open_without_cluster: isOpen, tickets }) =>

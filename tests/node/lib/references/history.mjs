@@ -305,7 +305,7 @@ export class History {
     assert.ok(vm.files[''].equals(await vm.disk.read(0, vm.files[''].length)), 'invariant 1: a VM reads other bytes');
     await until('the disk is complete', () => hasFiles(node, vm));
     await until('the member knows the VM', async () =>
-      (await find(image.node, `/files/${vm.hash}/holds`)).version_holds.some(({ kind, name }) => kind === 'use' && name === vm.name));
+      (await find(image.node, `/blobs/${vm.hash}/holds`)).version_holds.some(({ kind, name }) => kind === 'use' && name === vm.name));
     this.#remember(vm);
     if (this.#draw.chance(0.6)) await this.#remove(vm);
   }

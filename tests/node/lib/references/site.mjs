@@ -20,7 +20,7 @@ export async function find(node, path) {
 export const isStored = async (node, hash) => await find(node, `/blobs/${hash}/status`) !== undefined;
 
 /** The rows of `firn ls --why`. */
-export const holdsOn = async (node, hash) => (await find(node, `/files/${hash}/holds`))?.holds ?? [];
+export const holdsOn = async (node, hash) => (await find(node, `/blobs/${hash}/holds`))?.holds ?? [];
 
 export class Site {
   /** The steps and commands so far. */
