@@ -80,6 +80,17 @@ static void start_comparison(struct cluster_files *f,
     query_start(&c->query);
 }
 
+/* A correction of the clock can leave entries in the future. The other members fail to read those names
+ * until this node makes a query. */
+static void check_clock(struct cluster_files *f)
+{
+    const bool has_future_entries = queries_have_future_entries(f);
+
+    if (has_future_entries && !f->comparison.has_future_entries)
+        comparison_repeat(f);
+    f->comparison.has_future_entries = has_future_entries;
+}
+
 void comparison_tick(struct cluster_files *f)
 {
     struct list_comparison *c = &f->comparison;
@@ -89,6 +100,7 @@ void comparison_tick(struct cluster_files *f)
     struct compared_neighbor *n;
     uint64_t due = 0;
 
+    check_clock(f);
     for (size_t it = 0; (n = map_next(&c->neighbors, &it, NULL)) != NULL;) {
         if (n->is_due && hash_equal(&n->announced, &digest)) {
             n->is_due = false;

@@ -15,6 +15,7 @@ struct list_comparison {
     bool is_running;
     bool
         is_complete; /* the running comparison has stored all newer entries so far */
+    bool has_future_entries;    /* at the latest tick */
     bool has_compared;          /* see file_list_has_compared() */
     int64_t home;               /* of the running comparison */
     struct hash digest;         /* that its neighbour had announced */

@@ -255,7 +255,7 @@ static void on_members_changed(void *arg)
 
 static void on_link(const struct node_id *id, bool is_up, void *arg)
 {
-    responders_forget_targets(arg);
+    responders_note_link(arg, id, is_up);
     spread_note_link(arg, id, is_up);
 }
 

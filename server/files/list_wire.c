@@ -145,8 +145,32 @@ static int compare_inputs(const struct merge_input *a,
     return strcmp(a->entry.name, b->entry.name);
 }
 
-static enum err merge_entries(struct slice ours, struct slice theirs,
-                              struct buf *out, struct buf *news)
+static void lower_end(char end[static FILE_POSITION_SIZE], const char *other)
+{
+    if (other[0] != '\0' && (end[0] == '\0' || strcmp(other, end) < 0))
+        snprintf(end, FILE_POSITION_SIZE, "%s", other);
+}
+
+/* In a page of one level, a name stands for all that share its beginning, and its selection has skipped
+ * those. If that name is in fact deleted, the selection therefore covers nothing after it. */
+static void end_at_deleted_level(const struct file_selector *s,
+                                 const struct file_entry *winner,
+                                 const struct file_entry *loser,
+                                 char end[static FILE_POSITION_SIZE])
+{
+    char after[FILE_POSITION_SIZE];
+
+    if (!s->is_level || winner->kind != FILE_DELETED ||
+        loser->kind == FILE_DELETED ||
+        file_level_len(loser->name, strlen(s->name)) == 0)
+        return;
+    snprintf(after, sizeof after, "%s\1", loser->name);
+    lower_end(end, after);
+}
+
+static enum err merge_entries(const struct file_selector *s, struct slice ours,
+                              struct slice theirs, struct file_selection *out,
+                              struct buf *news)
 {
     struct merge_input a, b;
     enum err e = ERR_OK;
@@ -157,8 +181,12 @@ static enum err merge_entries(struct slice ours, struct slice theirs,
         int order = compare_inputs(&a, &b);
         bool is_new = order > 0 || (order == 0 &&
                                     file_entry_compare(&b.entry, &a.entry) > 0);
+        const struct file_entry *winner = is_new ? &b.entry : &a.entry;
 
-        e = file_entry_write(is_new ? &b.entry : &a.entry, out);
+        e = file_entry_write(winner, &out->entries);
+        if (order == 0)
+            end_at_deleted_level(s, winner, is_new ? &a.entry : &b.entry,
+                                 out->end);
         if (e == ERR_OK && is_new)
             e = file_entry_write(&b.entry, news);
         if (order <= 0)
@@ -175,24 +203,23 @@ enum err list_merge(struct file_selection *merged,
 {
     const struct slice ours = {merged->entries.ptr, merged->entries.len};
     const size_t news_len = news->len;
-    struct buf out;
+    struct file_selection out;
     enum err e;
 
     if (answer->is_same)
         return ERR_OK;
     if (!is_valid_answer(s, answer))
         return ERR_PROTO;
-    buf_init(&out, ours.len + FILE_SELECTION_MAX);
-    e = merge_entries(ours, answer->entries, &out, news);
+    buf_init(&out.entries, ours.len + FILE_SELECTION_MAX);
+    memcpy(out.end, merged->end, sizeof out.end);
+    lower_end(out.end, answer->end);
+    e = merge_entries(s, ours, answer->entries, &out, news);
     if (e != ERR_OK) {
-        buf_clear(&out);
+        buf_clear(&out.entries);
         news->len = news_len;
         return e;
     }
     buf_clear(&merged->entries);
-    merged->entries = out;
-    if (answer->end[0] != '\0' &&
-        (merged->end[0] == '\0' || strcmp(answer->end, merged->end) < 0))
-        memcpy(merged->end, answer->end, sizeof merged->end);
+    *merged = out;
     return ERR_OK;
 }

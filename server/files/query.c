@@ -42,6 +42,11 @@ static uint64_t latest_version(void)
     return clock_wall_ms() * 1000 + FILE_DRIFT_US;
 }
 
+bool queries_have_future_entries(const struct cluster_files *f)
+{
+    return store_files_totals(f->node->store).newest > latest_version();
+}
+
 /* A node without other members cannot tell a wrong entry from a wrong clock, and needs neither. */
 static enum err check_dates(struct list_query *q)
 {
@@ -104,7 +109,7 @@ static bool has_wrong_dates(const struct list_query *q)
     return q->agreed * 2 > q->responded && !q->has_demoted &&
            file_list_home(q->files) != 0 &&
            clock_wall_ms() * 1000 >= CLOCK_WATCH_FIRST &&
-           store_files_totals(q->files->node->store).newest > latest_version();
+           queries_have_future_entries(q->files);
 }
 
 static void begin_query(struct list_query *q);
@@ -137,6 +142,8 @@ static void conclude_query(struct defer *d)
     q->questions_len = 0;
     if (f->is_closing || q->err != ERR_OK)
         end_query(q, f->is_closing ? ERR_CLOSED : q->err);
+    else if (q->home != f->home)
+        begin_query(q); /* the responses came from another cluster */
     else if (has_wrong_dates(q))
         store_files_demote(f->node->store, on_demoted, q);
     else if (q->news.len > 0 && !file_list_is_consumer(f))
@@ -252,7 +259,8 @@ static enum err ask_members(struct list_query *q)
     if (q->has_member && file_list_is_full_member(f, &q->member))
         ask_member(q, &q->member, true);
     for (size_t i = 0; i < len; i++)
-        if (!q->has_member || !node_id_equal(&targets[i], &q->member))
+        if ((!q->has_member || !node_id_equal(&targets[i], &q->member)) &&
+            !responders_is_refusing(f, &targets[i]))
             ask_member(q, &targets[i], false);
     return q->err;
 }
@@ -300,6 +308,7 @@ static void begin_query(struct list_query *q)
         return;
     }
     query_clear(q);
+    q->home = f->home;
     q->unheard = q->open = q->awaited = q->responded = q->agreed = 0;
     q->is_unstored = q->needs_response = false;
     q->has_member_responded = node_id_equal(&q->member, &f->node->key.id);

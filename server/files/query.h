@@ -46,6 +46,7 @@ struct list_query {
         agreed; /* members; those whose clock is close to this node's */
     bool needs_response, has_member_responded, has_demoted;
     enum err err;
+    int64_t home;      /* that the list had when the query began */
     uint64_t asked_ms; /* by the loop's clock */
 };
 
@@ -60,6 +61,9 @@ ERR_RESULT enum err queries_init(struct cluster_files *f);
 void queries_clear(struct cluster_files *f);
 /* The move of the list has ended. */
 void queries_resume(struct cluster_files *f);
+
+/* Is a stored entry too far ahead of the clock? A query demotes it if the members confirm that clock. */
+bool queries_have_future_entries(const struct cluster_files *f);
 
 /* The private fields and the results must be zero at the first start. */
 void query_start(struct list_query *q);

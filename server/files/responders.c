@@ -15,6 +15,7 @@ struct responder {
     bool is_in_flight;
     uint64_t sent_ms;
     uint64_t failed_ms; /* of the latest request; 0: it has succeeded */
+    enum err failure;   /* of that request; ERR_OK also after a sign of life */
     uint64_t
         requested_ms; /* its latest request to this node; 0: none recently */
 };
@@ -56,6 +57,7 @@ static void fail_flight(struct responder *r, enum err e)
                             is_linked(r->files, &r->id);
 
     r->failed_ms = now_ms(r->files);
+    r->failure = e;
     LIST_FOREACH (it, next, &r->flight) {
         struct list_question *q = LIST_ENTRY(it, struct list_question, node);
 
@@ -99,6 +101,7 @@ static void on_response(enum err e, const struct node_id *peer,
 
     r->is_in_flight = false;
     r->failed_ms = 0;
+    r->failure = ERR_OK;
     if (e == ERR_OK && !file_list_is_full_member(r->files, peer))
         e = ERR_ACCESS;
     if (e == ERR_OK)
@@ -185,8 +188,16 @@ bool responders_is_prompt(struct cluster_files *f, const struct node_id *id)
     if (r->is_in_flight && now_ms(f) - r->sent_ms >= FILES_WAIT_MS &&
         r->requested_ms < r->sent_ms)
         return false;
-    return r->failed_ms == 0 || r->requested_ms >= r->failed_ms ||
-           is_linked(f, id);
+    /* The link of a frozen member outlasts several requests. */
+    return r->failure == ERR_OK ||
+           (r->failure != ERR_TIMEOUT && is_linked(f, id));
+}
+
+bool responders_is_refusing(struct cluster_files *f, const struct node_id *id)
+{
+    const struct responder *r = map_get(&f->responders.by_id, id);
+
+    return r != NULL && r->failure == ERR_UNSUPPORTED;
 }
 
 /* ---- targets --------------------------------------------------------------------*/
@@ -212,6 +223,15 @@ void responders_note_request(struct cluster_files *f, const struct node_id *id)
     if (r->requested_ms == 0)
         responders_forget_targets(f);
     r->requested_ms = now_ms(f);
+    r->failure = ERR_OK;
+}
+
+void responders_note_link(struct cluster_files *f, const struct node_id *id,
+                          bool is_up)
+{
+    responders_forget_targets(f);
+    if (is_up && map_get(&f->responders.by_id, id) != NULL)
+        responders_note_request(f, id);
 }
 
 static enum err add_linked(struct cluster_files *f)

@@ -46,8 +46,11 @@ void responders_tick(struct cluster_files *f);
 
 /* Links take a moment after a start or a join. Until then, all permanent full members are targets. */
 void responders_begin_warm_up(struct cluster_files *f);
-/* The member list or a link has changed. */
+/* The member list has changed. */
 void responders_forget_targets(struct cluster_files *f);
+/* A new link makes earlier failures of that member irrelevant. */
+void responders_note_link(struct cluster_files *f, const struct node_id *id,
+                          bool is_up);
 /* This member has sent LIST. It may be about to write, so it is a target for a while, even unlinked. */
 void responders_note_request(struct cluster_files *f, const struct node_id *id);
 
@@ -56,6 +59,9 @@ ERR_RESULT enum err responders_choose_targets(struct cluster_files *f);
 
 /* Is a response likely within FILES_WAIT_MS? If not, a query need not wait for this member. */
 bool responders_is_prompt(struct cluster_files *f, const struct node_id *id);
+
+/* Has the member just refused the connection? Each further question would cost a handshake. */
+bool responders_is_refusing(struct cluster_files *f, const struct node_id *id);
 
 /* ERR_NOMEM */
 ERR_RESULT enum err responders_ask(struct cluster_files *f,

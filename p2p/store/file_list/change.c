@@ -276,6 +276,20 @@ static enum err follow_with_tag(struct change_op *op, struct db *db)
                : e;
 }
 
+/* The other members would reject each page that contained an entry which they cannot read. */
+static bool is_readable(const struct file_entry *entry)
+{
+    uint8_t bytes[FILE_ENTRY_MAX];
+    struct buf b = {.ptr = bytes, .cap = sizeof bytes, .max = sizeof bytes};
+    struct file_entry copy;
+    struct cursor c;
+
+    if (file_entry_write(entry, &b) != ERR_OK)
+        return false;
+    cursor_init(&c, bytes, b.len);
+    return file_entry_read(&c, &copy);
+}
+
 /* `old` is the stored entry, or NULL. */
 static enum err check_write(struct change_op *op, struct db *db,
                             const struct file_entry *old)
@@ -284,6 +298,8 @@ static enum err check_write(struct change_op *op, struct db *db,
     const struct file_entry *current = old;
     enum err e = ERR_OK;
 
+    if (!is_readable(&w->entry))
+        return ERR_INVALID;
     if (w->seen != NULL &&
         (old == NULL || file_entry_compare(w->seen, old) > 0))
         current = w->seen;

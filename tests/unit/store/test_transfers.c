@@ -287,7 +287,7 @@ TEST(transfers, a_store_of_layout_2_is_brought_up_with_all_that_is_in_it)
     check_same(&l, 0, 1, false);
     fixture_close(&f);
     db = open_sql(dir);
-    CHECK_EQ_U64(count(db, "PRAGMA user_version"), 7);
+    CHECK_EQ_U64(count(db, "PRAGMA user_version"), 8);
     CHECK_EQ_U64(count(db, "SELECT count(*) FROM peers JOIN peer_addrs "
                            "USING (id) WHERE name = 'cellar'"),
                  1);
@@ -319,6 +319,13 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
                        "ALTER TABLE transfers DROP COLUMN import_key;"
                        "ALTER TABLE transfers DROP COLUMN request_id;"
                        "DROP INDEX blobs_cached_by_uses;"
+                       "DROP INDEX blobs_cached;"
+                       "CREATE INDEX blobs_cached ON blobs (used_ms)"
+                       " WHERE owner = 3;"
+                       "DROP TABLE file_entries;"
+                       "DROP TABLE file_rows;"
+                       "DROP TABLE file_former;"
+                       "ALTER TABLE blobs DROP COLUMN former;"
                        "ALTER TABLE blobs DROP COLUMN uses;"
                        "ALTER TABLE blobs DROP COLUMN holes;"
                        "DROP INDEX blobs_packed;"
