@@ -47,6 +47,9 @@ void path_bytes(struct path *p, struct slice bytes);    /* escaped */
  * adds nothing. */
 void path_query(struct path *p, const char *name, const char *value);
 
+/* Begin with "/api/v1/files/NAME". `name` may have any bytes, and its slashes stay literal. */
+void path_file(struct path *p, const char *name);
+
 /* The query `name` or `name_b64` for a file name, which may have any bytes. */
 void path_file_name(struct path *p, const char *value);
 

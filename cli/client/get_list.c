@@ -109,6 +109,7 @@ enum err file_list_add(const json_t *item, void *arg)
     snprintf(blob->hash, sizeof blob->hash, "%s", api_str(item, "hash"));
     blob->space = api_u64(item, "space_needed", entry->size);
     blob->is_held = api_flag(item, "held");
+    blob->position = l->len - 1;
     l->files += entry->kind == MANIFEST_FILE;
     return read_bytes(item, "path", "path_b64", &entry->path) &&
                    read_bytes(item, "target", "target_b64", &entry->target)
@@ -142,7 +143,7 @@ enum err file_list_append(struct file_list *l,
                                 .mode = parsed->mode & 0777,
                                 .size = hash != NULL ? TREE_SIZE_UNKNOWN : 0,
                                 .mtime = parsed->mtime};
-    *blob = (struct listed_blob){.space = entry->size};
+    *blob = (struct listed_blob){.space = entry->size, .position = l->len - 1};
     if (hash != NULL)
         hash_format(hash, blob->hash);
     l->files += hash != NULL;

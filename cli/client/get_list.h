@@ -18,6 +18,8 @@ struct listed_blob {
     char hash[HASH_TEXT_SIZE]; /* "" if the entry is not a file */
     uint64_t space; /* bytes on disk, as a lower bound; or TREE_SIZE_UNKNOWN */
     bool is_held;   /* the node had the complete blob */
+    size_t
+        position; /* of the entry in the complete list; see get_root_select() */
 };
 
 /* A list starts zeroed. */

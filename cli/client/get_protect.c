@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/client/get_list.h"
+#include "cli/client/get_root.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
@@ -137,12 +138,14 @@ static int compare_paths(const void *a, const void *b)
     return manifest_compare(a, b);
 }
 
-enum err protection_read_skipped(struct protection *p, size_t files)
+enum err protection_read_skipped(struct protection *p, size_t files,
+                                 const struct get_root *root)
 {
     struct collection *sent = &p->sent;
     enum err e =
         collection_parse(p->metadata.ptr, p->metadata.len, files + 1, sent);
 
+    p->root = root;
     if (e == ERR_OK && sent->skipped_len > 0)
         qsort(sent->skipped, sent->skipped_len, sizeof *sent->skipped,
               compare_paths);
@@ -151,12 +154,15 @@ enum err protection_read_skipped(struct protection *p, size_t files)
 
 bool protection_covers(struct protection *p, const char *path, bool is_folder)
 {
-    struct slice key = slice_of_string(path);
+    char buffer[GET_ROOT_PATH_SIZE];
+    struct slice key;
 
     if (is_excluded(p, path, is_folder, true))
         return true;
-    if (p->sent.skipped_len == 0 ||
-        bsearch(&key, p->sent.skipped, p->sent.skipped_len, sizeof key,
+    if (p->sent.skipped_len == 0)
+        return false;
+    key = slice_of_string(get_root_stored_path(p->root, path, buffer));
+    if (bsearch(&key, p->sent.skipped, p->sent.skipped_len, sizeof key,
                 compare_paths) == NULL)
         return false;
     p->kept++;

@@ -14,12 +14,14 @@
 
 struct cli;
 struct file_list;
+struct get_root;
 struct opts;
 
 struct protection {
-    const struct opts *opts; /* borrowed */
-    const char *target;      /* borrowed */
-    bool *excluded;          /* per entry of the list; NULL without rules */
+    const struct opts *opts;     /* borrowed */
+    const char *target;          /* borrowed */
+    const struct get_root *root; /* borrowed; set with `sent` */
+    bool *excluded;              /* per entry of the list; NULL without rules */
     struct exclude_list excludes;
     char real_target[PATH_MAX]; /* "" if it does not exist */
     struct buf metadata;        /* of the collection */
@@ -36,8 +38,10 @@ ERR_RESULT enum err protection_init(struct protection *p, const struct opts *o,
 /* Name each pattern that has matched neither an entry of the list nor a local one so far. */
 void protection_note_unused(const struct protection *p, const struct cli *c);
 
-/* Read the skipped paths after the caller has filled `metadata`. ERR_PARSE, ERR_NOMEM */
-ERR_RESULT enum err protection_read_skipped(struct protection *p, size_t files);
+/* Read the skipped paths after the caller has filled `metadata`. `files` counts those of the complete
+ * collection, of which `root` selects the list. ERR_PARSE, ERR_NOMEM */
+ERR_RESULT enum err protection_read_skipped(struct protection *p, size_t files,
+                                            const struct get_root *root);
 
 /* As prune_protects_fn. */
 bool protection_covers(struct protection *p, const char *path, bool is_folder);

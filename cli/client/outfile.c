@@ -191,13 +191,22 @@ static enum err open_temp(struct outfile *f, struct errmsg *em)
     return ERR_OK;
 }
 
-/* The default mode under the umask; mkostemps() creates files with 0600. */
-static mode_t new_mode(void)
+unsigned outfile_apply_umask(unsigned mode)
 {
     mode_t mask = umask(0);
 
     umask(mask);
-    return 0666 & ~mask;
+    return mode & ~mask;
+}
+
+static enum err open_new(struct outfile *f, unsigned mode, struct errmsg *em)
+{
+    enum err e = open_temp(f, em);
+
+    /* A failure leaves the 0600 of mkostemps(), which is safe. */
+    if (e == ERR_OK)
+        (void)!fchmod(f->fd, outfile_apply_umask(mode));
+    return e;
 }
 
 /* The group bits of the mode hold the ACL's mask, so without the ACL the entire
@@ -259,16 +268,6 @@ static enum err open_over(struct outfile *f, const struct stat *old,
     return keep_old(f, em);
 }
 
-static enum err open_new(struct outfile *f, struct errmsg *em)
-{
-    enum err e = open_temp(f, em);
-
-    /* A failure leaves the mode at 0600, which is safe. */
-    if (e == ERR_OK)
-        (void)!fchmod(f->fd, new_mode());
-    return e;
-}
-
 static enum err open_direct(struct outfile *f, const char *path,
                             struct errmsg *em)
 {
@@ -286,6 +285,12 @@ static enum err refuse_in_dev(const char *path, struct errmsg *em)
 }
 
 enum err outfile_open(struct outfile *f, const char *path, struct errmsg *em)
+{
+    return outfile_open_with_mode(f, path, OUTFILE_MODE, em);
+}
+
+enum err outfile_open_with_mode(struct outfile *f, const char *path,
+                                unsigned mode, struct errmsg *em)
 {
     struct stat st;
     bool exists = strcmp(path, "-") != 0 && stat(path, &st) == 0;
@@ -313,7 +318,7 @@ enum err outfile_open(struct outfile *f, const char *path, struct errmsg *em)
     else if (device_is_in_dev(f->name))
         e = refuse_in_dev(path, em);
     else
-        e = exists ? open_over(f, &st, em) : open_new(f, em);
+        e = exists ? open_over(f, &st, em) : open_new(f, mode, em);
     if (e != ERR_OK)
         outfile_abort(f);
     return e;

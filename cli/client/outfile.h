@@ -38,6 +38,15 @@ struct outfile {
 ERR_RESULT enum err outfile_open(struct outfile *f, const char *path,
                                  struct errmsg *em);
 
+/* As outfile_open(), but a new file gets `mode` under the umask instead of OUTFILE_MODE. A file that
+ * exists keeps its own mode, as with cp(1). */
+#define OUTFILE_MODE 0666u
+ERR_RESULT enum err outfile_open_with_mode(struct outfile *f, const char *path,
+                                           unsigned mode, struct errmsg *em);
+
+/* Returns `mode` without the bits of the umask. No other thread may be creating a file. */
+unsigned outfile_apply_umask(unsigned mode);
+
 /* Is `path` "-", or another name of standard output, such as /dev/stdout? */
 bool outfile_names_stdout(const char *path);
 

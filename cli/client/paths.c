@@ -82,6 +82,19 @@ void path_query(struct path *p, const char *name, const char *value)
     path_segment(p, value);
 }
 
+void path_file(struct path *p, const char *name)
+{
+    path_start(p, "/api/v1/files");
+    for (bool has_more = true; has_more;) {
+        size_t len = strcspn(name, "/");
+
+        path_fixed(p, "/");
+        path_bytes(p, (struct slice){(const uint8_t *)name, len});
+        has_more = name[len] == '/';
+        name += len + has_more;
+    }
+}
+
 void path_file_name(struct path *p, const char *value)
 {
     char text[BASE64_SIZE(FILE_NAME_MAX)];

@@ -1,15 +1,19 @@
-/* Resolves names with GET /resolve. */
+/* Resolves names with GET /files/NAME?format=entry, and then with GET /resolve. */
+#include "cli/client/resolve.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
-#include "cli/client/peer.h"
-#include "cli/client/resolve.h"
+#include "base/shell.h"
+#include "base/text.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
+#include "store/store.h"
 
 #define SIZE_UNKNOWN UINT64_MAX
 
@@ -19,6 +23,8 @@ static const struct table_column columns[] = {
 };
 
 enum { COLUMNS = sizeof columns / sizeof *columns, DIGITS = 12 };
+
+/* ---- the node's own names ---- */
 
 static bool is_collection(const json_t *match)
 {
@@ -43,8 +49,8 @@ struct match_facts {
     const char *kind;
 };
 
-/* A match has the size of a collection's list, so the node `c` is asked about its files. If that
- * fails, or if `c` is NULL, some facts remain unknown. */
+/* A match has the size of a collection's list, so the node is asked about its files. If that fails,
+ * some facts remain unknown. */
 static void describe_match(struct cli *c, const json_t *match,
                            struct match_facts *out)
 {
@@ -56,10 +62,8 @@ static void describe_match(struct cli *c, const json_t *match,
                                          : api_u64(match, "size", SIZE_UNKNOWN);
     uint64_t added_ms, now_ms = clock_wall_ms();
     char age[HUMAN_SIZE];
-    json_auto_t *file = NULL;
+    json_auto_t *file = thing_hint(c, &t);
 
-    if (c != NULL)
-        file = thing_hint(c, &t);
     *out = (struct match_facts){.size = "?", .kind = "file"};
     if (is_collection(match) && strcmp(api_str(file, "kind"), "file") != 0)
         out->kind = file != NULL ? "folder" : "file or folder";
@@ -95,101 +99,9 @@ static void print_matches(struct cli *c, const json_t *matches,
     (void)!table_print(&t);
 }
 
-/* "attic (ae58ff8833), cellar (17cb79fb2b)", from a list of "id@address". */
-static void list_nodes(const json_t *peers, const json_t *names,
-                       struct buf *out)
-{
-    const json_t *v;
-    size_t i;
-
-    json_array_foreach(peers, i, v)
-    {
-        char id[PEER_ID_SIZE], label[PEER_LABEL_SIZE];
-        struct peer_view p = {.id = id};
-
-        snprintf(id, sizeof id, "%s", json_string_value(v));
-        p.name = api_str(names, id);
-        peer_label(&p, label);
-        (void)!buf_printf(out, "%s%s", i > 0 ? ", " : "", label);
-    }
-}
-
-/* Asks the first member that has the match. The request is forwarded, as with --node. */
-static void describe_found(struct cli *c, const json_t *match,
-                           struct match_facts *out)
-{
-    const char *peer =
-        json_string_value(json_array_get(json_object_get(match, "peers"), 0));
-    struct cli there = {0};
-    char id[PEER_ID_SIZE];
-    bool can_ask =
-        peer != NULL && http_new_worker(c->http, &there.http, NULL) == ERR_OK;
-
-    if (can_ask) {
-        snprintf(id, sizeof id, "%s", peer);
-        can_ask = http_choose_node(there.http, id) == ERR_OK;
-    }
-    describe_match(can_ask ? &there : NULL, match, out);
-    http_free(there.http);
-}
-
-/* "folder  3.00 MiB  added 5 min ago  " on a terminal, otherwise "collection  " or the size. */
-static void put_found(struct cli *c, const json_t *match, struct buf *line)
-{
-    struct match_facts facts;
-
-    if (!term_is_tty(stderr)) {
-        describe_match(NULL, match, &facts);
-        (void)!buf_printf(line, "%s  ",
-                          is_collection(match) ? "collection" : facts.size);
-        return;
-    }
-    describe_found(c, match, &facts);
-    (void)!buf_printf(line, "%s  ", facts.kind);
-    if (strcmp(facts.size, "?") != 0)
-        (void)!buf_printf(line, "%s  ", facts.size);
-    if (facts.added[0] != '\0')
-        (void)!buf_printf(line, "added %s  ", facts.added);
-}
-
-/* Lists the matches on other nodes with complete hashes, because a hash
- * prefix resolves only to local blobs. */
-static enum err refuse_found(struct cli *c, const json_t *response,
-                             struct errmsg *em)
-{
-    const json_t *matches = json_object_get(response, "matches"), *v;
-    json_auto_t *names = peer_hint_names(c);
-    bool has_collection = false;
-    size_t i;
-
-    json_array_foreach(matches, i, v)
-    {
-        struct buf line;
-
-        has_collection |= is_collection(v);
-        buf_init(&line, SIZE_MAX / 2);
-        (void)!buf_printf(&line, "%s  ", api_str(v, "hash"));
-        put_found(c, v, &line);
-        list_nodes(json_object_get(v, "peers"), names, &line);
-        if (buf_add_u8(&line, 0) == ERR_OK)
-            term_line(stderr, (const char *)line.ptr);
-        buf_clear(&line);
-    }
-    /* In a pipe, `firn get HASH` prints the blob instead of writing files. */
-    err_set(em,
-            "%zu different files or folders on other nodes have this name\n"
-            "Get one by its complete hash: firn get HASH%s",
-            json_array_size(matches),
-            term_is_tty(stdout) ? ""
-            : has_collection
-                ? "; run that on a terminal, or use the ticket from `firn send`"
-                : " -o FILE");
-    return ERR_INVALID;
-}
-
-/* Does the collection `folder` contain only `file`? An incomplete collection does not count. */
-static enum err has_only(struct cli *c, const json_t *folder,
-                         const json_t *file, bool *out, struct errmsg *em)
+/* Does the collection `folder` contain only the blob `file`? An incomplete collection does not count. */
+static enum err has_only(struct cli *c, const char *folder, const char *file,
+                         bool *out, struct errmsg *em)
 {
     json_auto_t *list = NULL;
     const json_t *items, *first;
@@ -197,7 +109,7 @@ static enum err has_only(struct cli *c, const json_t *folder,
     enum err e;
 
     path_start(&p, "/api/v1/collections/");
-    path_segment(&p, api_str(folder, "hash"));
+    path_segment(&p, folder);
     path_query(&p, "limit", "2");
     e = api_find(
         c, path_text(&p),
@@ -207,7 +119,7 @@ static enum err has_only(struct cli *c, const json_t *folder,
     first = json_array_get(items, 0);
     *out = json_array_size(items) == 1 &&
            strchr(api_str(first, "path"), '/') == NULL &&
-           strcmp(api_str(first, "hash"), api_str(file, "hash")) == 0;
+           strcmp(api_str(first, "hash"), file) == 0;
     return e;
 }
 
@@ -224,11 +136,358 @@ static enum err merge_sent(struct cli *c, json_t *matches, struct errmsg *em)
 
     if (json_array_size(matches) == 2 && is_collection(folder) &&
         !is_collection(file))
-        e = has_only(c, folder, file, &is_same, em);
+        e = has_only(c, api_str(folder, "hash"), api_str(file, "hash"),
+                     &is_same, em);
     if (is_same)
         json_array_remove(matches, at);
     return e;
 }
+
+static enum err choose_match(struct cli *c, const json_t *response,
+                             struct resolved *out, struct errmsg *em)
+{
+    const json_t *matches = json_object_get(response, "matches");
+    const json_t *v = json_array_get(matches, 0);
+    const char *what = api_str(response, "what");
+    size_t len = json_array_size(matches);
+
+    if (len == 0)
+        return ERR_NOT_FOUND;
+    out->is_file_name = strcmp(api_str(response, "level"), "name") == 0;
+    snprintf(out->name, sizeof out->name, "%s",
+             len > 1 || api_contains(v, "names", what) ? what : find_name(v));
+    if (len > 1) {
+        print_matches(c, matches, what);
+        err_set(em,
+                "%zu files or folders have this name; choose one by the first "
+                "digits of its hash",
+                len);
+        return ERR_INVALID;
+    }
+    out->is_collection = is_collection(v);
+    out->has_many_names = json_array_size(json_object_get(v, "names")) > 1;
+    snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
+    return ERR_OK;
+}
+
+/* ERR_NOT_FOUND has no message, unless the request itself has failed. */
+static enum err find_on_node(struct cli *c, const char *word,
+                             const struct resolve_how *how,
+                             struct resolved *out, struct errmsg *em)
+{
+    size_t len = strlen(word);
+    json_auto_t *response = NULL;
+    path_auto_t p = {0};
+    enum err e;
+
+    if (len == 0 || len > STORE_NAME_MAX || !utf8_is_text(word, len))
+        return ERR_NOT_FOUND;
+    path_start(&p, "/api/v1/resolve");
+    path_query(&p, "what", word);
+    path_query(&p, "peers",
+               how->is_for_reading && text_is_hash(word) ? "true" : NULL);
+    e = api_call(c, "GET", path_text(&p), NULL, &response, em);
+    if (e == ERR_OK && how->is_for_reading)
+        e = merge_sent(c, json_object_get(response, "matches"), em);
+    return e == ERR_OK ? choose_match(c, response, out, em) : e;
+}
+
+/* ---- the cluster's files ---- */
+
+void resolve_item_text(const json_t *item, const char *key, char *out,
+                       size_t cap)
+{
+    char key_b64[32], bytes[BASE64_SIZE(FILE_NAME_SIZE)];
+    const char *base64;
+    size_t len;
+
+    snprintf(key_b64, sizeof key_b64, "%s_b64", key);
+    base64 = api_str(item, key_b64);
+    len = strlen(base64);
+    if (len > 0 && len < sizeof bytes &&
+        base64_parse(base64, len, (uint8_t *)bytes, &len) == ERR_OK)
+        snprintf(out, cap, "%.*s", (int)len, bytes);
+    else
+        snprintf(out, cap, "%s", api_str(item, key));
+}
+
+void resolve_item_name(const json_t *item, char out[static FILE_NAME_SIZE])
+{
+    resolve_item_text(item, "name", out, FILE_NAME_SIZE);
+}
+
+static enum err query_entry(struct cli *c, const char *name, const char *owner,
+                            bool is_local, json_t **item, bool *is_deleted,
+                            struct errmsg *em)
+{
+    struct http_request rq = {.method = "GET", .stall_s = API_STALL_S};
+    json_auto_t *problem = NULL;
+    reply_auto_t reply = {0};
+    path_auto_t p = {0};
+    enum err e;
+
+    path_file(&p, name);
+    path_query(&p, "format", "entry");
+    path_query(&p, "owner", owner);
+    path_query(&p, "local", is_local ? "true" : NULL);
+    rq.path = path_text(&p);
+    c->problem[0] = '\0';
+    e = http_send(c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_check_reply(c, &reply, em);
+    if (e == ERR_OK)
+        return api_parse(&reply, item, em);
+    /* A consumer has no list of its own. */
+    if (is_local && api_is_absent(c, e, API_ABSENT("cluster_consumer"), em))
+        return ERR_OK;
+    if (!api_is_absent(c, e, API_ABSENT("file_not_found"), em))
+        return e;
+    e = api_parse(&reply, &problem, em);
+    *is_deleted = api_flag(problem, "deleted");
+    return e;
+}
+
+enum err resolve_find_file(struct cli *c, const char *name,
+                           const struct resolve_how *how, json_t **item,
+                           bool *is_deleted, struct errmsg *em)
+{
+    const struct resolve_how plain = {0};
+    enum err e;
+
+    how = how != NULL ? how : &plain;
+    *item = NULL;
+    *is_deleted = false;
+    if (file_name_fault(slice_of_string(name)) != NULL)
+        return ERR_OK;
+    e = query_entry(c, name, how->owner, how->is_local, item, is_deleted, em);
+    if (how->accepts_own_list &&
+        api_is_absent(c, e, API_ABSENT("list_unavailable"), em))
+        e = query_entry(c, name, how->owner, true, item, is_deleted, em);
+    return e;
+}
+
+static void read_item(const json_t *item, struct resolved *out)
+{
+    const char *mode = api_str(item, "mode");
+    char name[FILE_NAME_SIZE];
+
+    resolve_item_name(item, name);
+    *out = (struct resolved){
+        .is_collection = strcmp(api_str(item, "kind"), "folder") == 0,
+        .is_file = true,
+        .file = {.name_len = strlen(name),
+                 .size = api_u64(item, "size", 0),
+                 .has_mode = *mode != '\0',
+                 .mode = (unsigned)strtoul(mode, NULL, 8) & 0777,
+                 .mtime = manifest_time_parse(api_str(item, "mtime"))}};
+    snprintf(out->hash, sizeof out->hash, "%s", api_str(item, "hash"));
+    snprintf(out->file.writer, sizeof out->file.writer, "%s",
+             api_str(item, *api_str(item, "writer_name") != '\0' ? "writer_name"
+                                                                 : "writer"));
+    resolve_item_text(item, "file_name", out->name, sizeof out->name);
+    out->file.has_file_name = out->name[0] != '\0';
+    if (!out->file.has_file_name)
+        snprintf(out->name, sizeof out->name, "%.255s", path_last_part(name));
+}
+
+/* A tag's collection of one file stands for that file. A warning is printed even with --quiet. */
+static void hint_at_other_tag(struct cli *c, const char *name,
+                              const struct resolved *file)
+{
+    const struct thing t = {.prefix = "/api/v1/tags/", .name = name};
+    json_auto_t *tag =
+        utf8_is_text(name, strlen(name)) ? thing_hint(c, &t) : NULL;
+    const char *hash = api_str(tag, "hash");
+    bool is_same = *hash == '\0' || strcmp(hash, file->hash) == 0;
+
+    if (!is_same && is_collection(tag))
+        (void)!has_only(c, hash, file->hash, &is_same, NULL);
+    if (!is_same)
+        cli_warn("This node's tag %s has other content than the cluster's "
+                 "file, which %s wrote.\n"
+                 "The command uses the file. The tag's hash is %s.",
+                 name, file->file.writer, hash);
+}
+
+/* ERR_NOT_FOUND has no message if the name has no entry. */
+static enum err find_in_cluster(struct cli *c, const char *word,
+                                const struct resolve_how *how,
+                                struct resolved *out, struct errmsg *em)
+{
+    json_auto_t *item = NULL;
+    enum err e = resolve_find_file(c, word, how, &item, &out->is_deleted, em);
+    char folder[FILE_NAME_SIZE];
+
+    if (e != ERR_OK)
+        return e;
+    if (out->is_deleted)
+        err_set(em,
+                "\"%s\" has been deleted. `firn ls --former` lists the "
+                "versions of the past week.",
+                manifest_show(slice_of_string(word)).text);
+    if (item == NULL)
+        return ERR_NOT_FOUND;
+    read_item(item, out);
+    resolve_item_name(item, folder);
+    if (strcmp(word, folder) != 0 && !file_name_is_below(word, folder)) {
+        err_set(em, "The node has responded with a file of another name.");
+        return ERR_PROTO;
+    }
+    if (strcmp(word, folder) != 0 && !how->accepts_path) {
+        err_set(em,
+                "This command does not take a path inside the folder \"%s\". "
+                "`firn ls %s` lists the hashes of its files.",
+                folder, shell_word(folder).text);
+        return ERR_NOT_FOUND;
+    }
+    if (how->is_for_reading && how->owner == NULL)
+        hint_at_other_tag(c, folder, out);
+    return ERR_OK;
+}
+
+/* Copy the first name that GET /files lists for the parameter. Returns false if none is known. */
+static bool hint_first_name(const struct cli *c, const struct resolve_how *how,
+                            const char *param, const char *value,
+                            char out[static FILE_NAME_SIZE])
+{
+    json_auto_t *page = NULL;
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/files");
+    path_query(&p, param, value);
+    path_query(&p, "limit", "1");
+    path_query(&p, "local", how->is_local ? "true" : NULL);
+    page = api_hint(c, path_text(&p));
+    resolve_item_name(json_array_get(json_object_get(page, "items"), 0), out);
+    return *out != '\0';
+}
+
+bool resolve_hint_similar(const struct cli *c, const char *word,
+                          const struct resolve_how *how, struct errmsg *em)
+{
+    char prefix[FILE_NAME_SIZE], found[FILE_NAME_SIZE];
+    int len = (int)resolve_name_len(word);
+
+    if (len == 0 || len >= FILE_NAME_MAX)
+        return false;
+    snprintf(prefix, sizeof prefix, "%.*s/", len, word);
+    if (hint_first_name(c, how, "prefix", prefix, found)) {
+        err_set(em,
+                "This is not a stored folder, but the beginning of names such "
+                "as \"%s\". Choose one from `firn ls %s`.",
+                manifest_show(slice_of_string(found)).text,
+                shell_word(prefix).text);
+        return true;
+    }
+    prefix[len] = '\0';
+    if (!hint_first_name(c, how, "q", path_last_part(prefix), found))
+        return false;
+    err_set(em, "No file or folder has this name; did you mean \"%s\"?",
+            manifest_show(slice_of_string(found)).text);
+    return true;
+}
+
+/* ---- the order ---- */
+
+size_t resolve_name_len(const char *word)
+{
+    size_t len = strlen(word);
+
+    while (len > 1 && word[len - 1] == '/')
+        len--;
+    return len;
+}
+
+static bool is_unknown(enum err e, const struct errmsg *em)
+{
+    return e == ERR_NOT_FOUND && em->text[0] == '\0';
+}
+
+static enum err find_exact(struct cli *c, const char *word,
+                           const struct resolve_how *how, struct resolved *out,
+                           struct errmsg *em)
+{
+    enum err e = how->skips_files || text_is_hash(word)
+                     ? ERR_NOT_FOUND
+                     : find_in_cluster(c, word, how, out, em);
+
+    return is_unknown(e, em) && how->owner == NULL
+               ? find_on_node(c, word, how, out, em)
+               : e;
+}
+
+enum err resolve_word(struct cli *c, const char *word,
+                      const struct resolve_how *how, struct resolved *out,
+                      struct errmsg *em)
+{
+    size_t len = resolve_name_len(word);
+    struct errmsg why = {0};
+    enum err e;
+
+    *out = (struct resolved){0};
+    /* The word is tried unchanged first, because a tag may end with a slash. */
+    e = find_exact(c, word, how, out, &why);
+    if (is_unknown(e, &why) && word[len] != '\0') {
+        char *name = strndup(word, len);
+
+        e = name != NULL ? find_exact(c, name, how, out, &why) : ERR_NOMEM;
+        free(name);
+    }
+    out->is_unknown = is_unknown(e, &why);
+    if (out->is_unknown)
+        err_set(em,
+                "No file or folder \"%s\". See `firn ls`, or `firn images ls` "
+                "for images.",
+                manifest_show(slice_of_string(word)).text);
+    else if (e != ERR_OK && em != NULL)
+        *em = why;
+    return e;
+}
+
+enum err resolve_source(struct cli *c, const char *word, struct resolved *out,
+                        struct errmsg *em)
+{
+    return resolve_word(c, word, &(struct resolve_how){0}, out, em);
+}
+
+enum err resolve_on_node(struct cli *c, const char *word, struct resolved *out,
+                         struct errmsg *em)
+{
+    return resolve_word(c, word, &(struct resolve_how){.skips_files = true},
+                        out, em);
+}
+
+enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
+                      struct errmsg *em)
+{
+    if (!text_is_hash(word))
+        return resolve_source(c, word, out, em);
+    *out = (struct resolved){0};
+    snprintf(out->hash, sizeof out->hash, "%s", word);
+    return ERR_OK;
+}
+
+enum err resolve_local(struct cli *c, const char *word, struct resolved *out,
+                       struct errmsg *em)
+{
+    enum err e = resolve_source(c, word, out, em);
+
+    if (e != ERR_NOT_FOUND || !text_is_hash(word))
+        return e;
+    em->text[0] = '\0';
+    return resolve_hash(c, word, out, em);
+}
+
+enum err resolve_stored(struct cli *c, const char *word, struct resolved *out,
+                        struct errmsg *em)
+{
+    const struct resolve_how how = {.accepts_own_list = true};
+
+    return text_is_hash(word) ? resolve_local(c, word, out, em)
+                              : resolve_word(c, word, &how, out, em);
+}
+
+/* ---- members that a search has missed ---- */
 
 /* At most this many members are named for each reason. */
 #define MISSING_NAMED 8
@@ -243,7 +502,7 @@ static void put_member(struct buf *out, const json_t *member)
         (void)!buf_printf(out, "%.*s", DIGITS, api_str(member, "id"));
 }
 
-/* Appends the members that have this `reason`, or all for NULL. Returns their number. */
+/* Appends the members that have this `reason`. Returns their number. */
 static size_t put_members(struct buf *out, const json_t *members,
                           const char *reason)
 {
@@ -252,8 +511,7 @@ static size_t put_members(struct buf *out, const json_t *members,
 
     json_array_foreach(members, i, v)
     {
-        if ((reason != NULL && strcmp(api_str(v, "reason"), reason) != 0) ||
-            ++len > MISSING_NAMED)
+        if (strcmp(api_str(v, "reason"), reason) != 0 || ++len > MISSING_NAMED)
             continue;
         (void)!buf_printf(out, "%s", len > 1 ? ", " : "");
         put_member(out, v);
@@ -283,273 +541,6 @@ void resolve_note_missing(struct cli *c, const json_t *response)
     note_missing_for(c, missing, "unreachable", "These nodes are unreachable");
     note_missing_for(c, missing, "no_response", "These nodes did not respond");
     note_missing_for(c, missing, "not_asked", "These nodes were not asked");
-}
-
-/* "the version that atlas added 5 min ago" */
-static void put_version(struct buf *out, const json_t *newest)
-{
-    const json_t *owner = json_object_get(newest, "owner");
-    uint64_t age_s = api_u64(newest, "age_s", UINT64_MAX);
-    char age[HUMAN_SIZE];
-
-    if (age_s == UINT64_MAX) {
-        (void)!buf_printf(out, "a version of unknown age");
-        return;
-    }
-    human_age(age_s, age);
-    if (json_is_object(owner)) {
-        (void)!buf_printf(out, "the version that ");
-        put_member(out, owner);
-        (void)!buf_printf(out, " added %s ago", age);
-    } else {
-        (void)!buf_printf(out, "a copy that was downloaded %s ago", age);
-    }
-}
-
-/* Appends a sentence and a space, unless the state needs no warning. */
-static void put_state(struct buf *out, const json_t *response)
-{
-    const json_t *newest = json_object_get(response, "newest");
-    const char *state = api_str(newest, "state");
-    const char *name = api_str(response, "what");
-    const json_t *newer = json_object_get(newest, "newer");
-
-    if (newer != NULL) {
-        put_member(out, json_object_get(newer, "owner"));
-        (void)!buf_printf(
-            out, " had a newer %s, which was removed, or lost in a restore. ",
-            name);
-    }
-    if (newest == NULL || strcmp(state, "current") == 0 ||
-        (newer != NULL && strcmp(state, "removed") == 0))
-        return;
-    if (strcmp(state, "incomplete") == 0) {
-        (void)put_members(out, json_object_get(response, "missing"), NULL);
-        (void)!buf_printf(out, " did not respond, and may have a newer %s. ",
-                          name);
-        return;
-    }
-    put_member(out, json_object_get(newest, "owner"));
-    if (strcmp(state, "removed") == 0)
-        (void)!buf_printf(out, " has removed %s; only copies are left. ", name);
-    else
-        (void)!buf_printf(out, " is offline, and may have a newer %s. ", name);
-}
-
-/* A warning is printed even with --quiet and --json, because scripts get stale files too. */
-static void note_version(struct cli *c, const json_t *response)
-{
-    const json_t *newest = json_object_get(response, "newest");
-    const json_t *others = json_object_get(newest, "others");
-    const json_t *own =
-        json_object_get(json_object_get(newest, "replaces"), "owner");
-    bool is_warning =
-        own != NULL || json_object_get(newest, "newer") != NULL ||
-        (newest != NULL && strcmp(api_str(newest, "state"), "current") != 0);
-    struct buf line;
-
-    buf_init(&line, SIZE_MAX / 2);
-    (void)!buf_printf(&line, "%s", is_warning ? "firn: warning: " : "");
-    put_state(&line, response);
-    (void)!buf_printf(&line, "Using ");
-    put_version(&line, newest);
-    if (json_array_size(others) > 0) {
-        (void)!buf_printf(&line, ", not the %s of ", api_str(response, "what"));
-        (void)put_members(&line, others, NULL);
-    }
-    if (own != NULL) {
-        (void)!buf_printf(&line, ". For this node's own version, add --owner ");
-        put_member(&line, own);
-    }
-    if (buf_add(&line, ".", sizeof ".") == ERR_OK) {
-        if (is_warning)
-            term_line(stderr, (const char *)line.ptr);
-        else if (json_array_size(others) > 0)
-            cli_note(c, "%s", (const char *)line.ptr);
-    }
-    buf_clear(&line);
-}
-
-/* Without the field `newest`, the node has not compared such a match with those of others. */
-static bool is_local_name(const json_t *response)
-{
-    const char *level = api_str(response, "level");
-
-    return strcmp(level, "name") == 0 || strcmp(level, "tag") == 0;
-}
-
-/* A member that does not respond is not known to own the name, so that state does not count. */
-static bool is_stale(const json_t *response)
-{
-    const json_t *newest = json_object_get(response, "newest");
-    const char *state = api_str(newest, "state");
-
-    if (newest == NULL)
-        return is_local_name(response);
-    return strcmp(state, "current") != 0 && strcmp(state, "incomplete") != 0;
-}
-
-static enum err choose_match(struct cli *c, const json_t *response,
-                             struct resolved *out, struct errmsg *em)
-{
-    const json_t *matches = json_object_get(response, "matches");
-    const json_t *v = json_array_get(matches, 0);
-    const char *what = api_str(response, "what");
-    bool is_file_name = strcmp(api_str(response, "level"), "name") == 0;
-    size_t len = json_array_size(matches);
-
-    if (len == 0) {
-        resolve_note_missing(c, response);
-        err_set(em,
-                "No file or folder \"%s\" on this node. See `firn ls`, or "
-                "`firn images ls` for images.",
-                what);
-        return ERR_NOT_FOUND;
-    }
-    if (len > 1 && json_object_get(v, "peers") != NULL)
-        return refuse_found(c, response, em);
-    if (len > 1) {
-        *out = (struct resolved){.is_file_name = is_file_name};
-        snprintf(out->name, sizeof out->name, "%s", what);
-        print_matches(c, matches, what);
-        err_set(em,
-                "%zu files or folders have this name; choose one by the first "
-                "digits of its hash",
-                len);
-        return ERR_INVALID;
-    }
-    *out = (struct resolved){
-        .is_collection = is_collection(v),
-        .peers = json_incref(json_object_get(v, "peers")),
-        .is_stale = is_stale(response),
-        .is_file_name = is_file_name,
-        .has_many_names = json_array_size(json_object_get(v, "names")) > 1,
-    };
-    snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
-    snprintf(out->name, sizeof out->name, "%s",
-             api_contains(v, "names", what) ? what : find_name(v));
-    note_version(c, response);
-    return ERR_OK;
-}
-
-enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
-                      struct errmsg *em)
-{
-    if (!text_is_hash(word))
-        return resolve_source(c, word, out, em);
-    *out = (struct resolved){0};
-    snprintf(out->hash, sizeof out->hash, "%s", word);
-    return ERR_OK;
-}
-
-/* `param` is a further parameter with this `value`, or NULL. */
-static enum err query_resolve(struct cli *c, const char *word,
-                              const char *param, const char *value,
-                              json_t **out, struct errmsg *em)
-{
-    path_auto_t p = {0};
-
-    path_start(&p, "/api/v1/resolve");
-    path_query(&p, "what", word);
-    if (param != NULL)
-        path_query(&p, param, value);
-    return api_call(c, "GET", path_text(&p), NULL, out, em);
-}
-
-static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
-                              const char *owner, json_t **out,
-                              struct errmsg *em)
-{
-    if (owner != NULL)
-        return query_resolve(c, word, "owner", owner, out, em);
-    return query_resolve(c, word, ask_peers ? "newest" : NULL, "true", out, em);
-}
-
-size_t resolve_name_len(const char *word)
-{
-    size_t len = strlen(word);
-
-    while (len > 1 && word[len - 1] == '/')
-        len--;
-    return len;
-}
-
-static enum err resolve_word(struct cli *c, const char *word, bool ask_peers,
-                             const char *owner, struct resolved *out,
-                             struct errmsg *em)
-{
-    size_t len = resolve_name_len(word);
-    json_t *response = NULL;
-    enum err e = query_matches(c, word, ask_peers, owner, &response, em);
-
-    /* The word is tried unchanged first, because a tag may end with a slash. */
-    if (e == ERR_OK && word[len] != '\0' &&
-        json_array_size(json_object_get(response, "matches")) == 0) {
-        char *name = strndup(word, len);
-
-        json_decref(response);
-        response = NULL;
-        e = name != NULL
-                ? query_matches(c, name, ask_peers, owner, &response, em)
-                : ERR_NOMEM;
-        free(name);
-    }
-    if (e == ERR_OK && owner != NULL &&
-        json_object_get(response, "newest") == NULL) {
-        /* Also with --quiet: the owner may only be offline. */
-        resolve_note_missing(&(struct cli){0}, response);
-        if (api_hint_lacks_cluster(c))
-            err_set(em, "--owner needs a cluster.\n" RESOLVE_SHARE_OR_JOIN);
-        else
-            err_set(em, "No version of \"%s\" that %s has added was found.",
-                    word, owner);
-        e = ERR_NOT_FOUND;
-    }
-    if (e == ERR_OK && ask_peers)
-        e = merge_sent(c, json_object_get(response, "matches"), em);
-    if (e == ERR_OK)
-        e = choose_match(c, response, out, em);
-    json_decref(response);
-    return e;
-}
-
-enum err resolve_source(struct cli *c, const char *word, struct resolved *out,
-                        struct errmsg *em)
-{
-    return resolve_word(c, word, false, NULL, out, em);
-}
-
-enum err resolve_newest(struct cli *c, const char *word, const char *owner,
-                        struct resolved *out, struct errmsg *em)
-{
-    return resolve_word(c, word, true, owner, out, em);
-}
-
-enum err resolve_is_folder(struct cli *c, const char *word, bool *out,
-                           struct errmsg *em)
-{
-    json_auto_t *response = NULL;
-    enum err e = query_resolve(c, word, "peers", "true", &response, em);
-    const json_t *v;
-    size_t i;
-
-    *out = false;
-    json_array_foreach(json_object_get(response, "matches"), i, v)
-    {
-        *out |= is_collection(v);
-    }
-    return e;
-}
-
-enum err resolve_local(struct cli *c, const char *word, struct resolved *out,
-                       struct errmsg *em)
-{
-    enum err e = resolve_source(c, word, out, em);
-
-    if (e != ERR_NOT_FOUND || !text_is_hash(word))
-        return e;
-    em->text[0] = '\0';
-    return resolve_hash(c, word, out, em);
 }
 
 /* ---- commands with several arguments --------------------------------------*/

@@ -1,5 +1,9 @@
-/* Resolves an argument to a file or folder. Every command accepts a hash, a
- * tag, a file name, or the first 8 or more digits of a hash.
+/* Resolves an argument to a file or folder. Every command tries these meanings in order:
+ *
+ *   1. a complete hash;
+ *   2. the cluster's file of that name;
+ *   3. only if the name has no entry at all: the node's own tags, the names of its blobs, and the first
+ *      8 or more digits of a hash. A deleted name therefore delivers nothing.
  *
  * Thread: main. */
 #pragma once
@@ -10,54 +14,101 @@
 #include "base/err.h"
 #include "cli/client/api.h"
 #include "crypto/hash.h"
+#include "store/file_list/file_entry.h"
+
+/* What the cluster's list says about a file or folder. */
+struct resolved_file {
+    /* If the word is longer than the name, it continues with a path inside the folder. */
+    size_t name_len;
+    uint64_t size; /* bytes, including holes */
+    bool has_mode;
+    unsigned mode;
+    struct manifest_time mtime;
+    bool has_file_name; /* the entry says what the local file is called */
+    char writer[HASH_TEXT_SIZE]; /* a member's name or id; not cleaned */
+};
 
 struct resolved {
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
-    char name[256];    /* file name, "" if none is known; not cleaned */
-    json_t *peers;     /* other nodes that have it, or NULL */
-    bool is_stale;     /* a newer version may exist, or may have existed */
-    bool is_file_name; /* the word matched `name`, not a tag or a hash */
+    char name[256]; /* for a local file, "" if none is known; not cleaned */
+    bool is_file;   /* the cluster's file; the node may lack its content */
+    struct resolved_file file; /* zeroed unless `is_file` */
+    bool is_file_name; /* the word matched a blob's name, not a tag or a hash */
     bool has_many_names;
+    /* Two of the reasons for ERR_NOT_FOUND. */
+    bool is_deleted;
+    bool is_unknown;
 };
 
-/* Finds the hash that `word` names. A complete hash is copied without a
- * request, and the other fields stay empty.
- *   ERR_INVALID    several match; they are listed on standard error, and only `name`
+struct resolve_how {
+    const char *owner;     /* --owner, which excludes step 3; or NULL */
+    bool is_local;         /* --local */
+    bool accepts_own_list; /* act as with --local if no member responds */
+    bool accepts_path;     /* the word may be a path inside a folder */
+    bool skips_files;      /* omit step 2 */
+    /* The content is about to be fetched. A warning is then printed if the node's tag differs from the
+     * file, and the members are asked about a hash that the node lacks. */
+    bool is_for_reading;
+};
+
+/* The option of each command that reads the content of a name. */
+#define RESOLVE_OPT_OWNER                                                      \
+    {"owner", 0, "NODE", OPT_NODES,                                            \
+     "fail unless this member responds, and wrote the file"}
+
+/* Finds what `word` names.
+ *   ERR_INVALID    several blobs match; they are listed on standard error, and only `name`
  *                  and `is_file_name` are set
- *   ERR_NOT_FOUND  nothing on this node matches */
-ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
+ *   ERR_NOT_FOUND  nothing matches, the name is deleted, or it is a path that `how` does not accept
+ *   ERR_CONFLICT   `owner` has not written the file
+ *   ERR_REFUSED    among others: no member responds, so the current version is unknown */
+ERR_RESULT enum err resolve_word(struct cli *c, const char *word,
+                                 const struct resolve_how *how,
                                  struct resolved *out, struct errmsg *em);
 
-/* As resolve_hash(), but also looks up the metadata of a complete hash. */
+/* As resolve_word(), without options. */
 ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
                                    struct resolved *out, struct errmsg *em);
 
-/* The advice for a name that a node without a cluster cannot look up. */
-#define RESOLVE_SHARE_OR_JOIN                                                  \
-    "Share the file with `firn send` on the node that has it, and use the "    \
-    "ticket.\nTo find files by name, form a cluster with `firn cluster new`."
-
-/* The option of each command that calls resolve_newest(), whose warning names it. */
-#define RESOLVE_OPT_OWNER                                                      \
-    {"owner", 0, "NODE", OPT_NODES,                                            \
-     "use the version of a name that this member added"}
-
-/* As resolve_source(), but a name means its newest content in the cluster, or that of `owner`
- * unless this is NULL. A warning is printed if the content may be outdated, or replaces the node's
- * own. Only this function sets `peers`, which the caller releases. */
-ERR_RESULT enum err resolve_newest(struct cli *c, const char *word,
-                                   const char *owner, struct resolved *out,
-                                   struct errmsg *em);
-
-/* Does `word` name a collection on this node or on a member? *out is false after an error. */
-ERR_RESULT enum err resolve_is_folder(struct cli *c, const char *word,
-                                      bool *out, struct errmsg *em);
+/* As resolve_source(), but a complete hash is copied without a request, and the other fields stay
+ * empty. */
+ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
+                                 struct resolved *out, struct errmsg *em);
 
 /* As resolve_hash(), but also sets `is_collection` for a complete hash. The
  * field is false if the node does not know the hash. */
 ERR_RESULT enum err resolve_local(struct cli *c, const char *word,
                                   struct resolved *out, struct errmsg *em);
+
+/* As resolve_local(), for a command that only examines this node's disk, and thus needs no member. */
+ERR_RESULT enum err resolve_stored(struct cli *c, const char *word,
+                                   struct resolved *out, struct errmsg *em);
+
+/* As resolve_source(), without the cluster's files. */
+ERR_RESULT enum err resolve_on_node(struct cli *c, const char *word,
+                                    struct resolved *out, struct errmsg *em);
+
+/* Look up the file `name`, or the folder that contains this path. `*item` is NULL if there is none, or
+ * if `name` is invalid; otherwise the caller releases it. `how` may be NULL. */
+ERR_RESULT enum err resolve_find_file(struct cli *c, const char *name,
+                                      const struct resolve_how *how,
+                                      json_t **item, bool *is_deleted,
+                                      struct errmsg *em);
+
+/* Copy the bytes of the field `key`, or of `key`_b64, of an item of GET /files. */
+void resolve_item_text(const json_t *item, const char *key, char *out,
+                       size_t cap);
+void resolve_item_name(const json_t *item, char out[static FILE_NAME_SIZE]);
+
+/* If the unknown `word` is a prefix of names, or resembles one, say so in `em` and return true. */
+bool resolve_hint_similar(const struct cli *c, const char *word,
+                          const struct resolve_how *how, struct errmsg *em);
+
+/* The advice for a name that a node without a cluster cannot look up. */
+#define RESOLVE_SHARE_OR_JOIN                                                  \
+    "Share the file with `firn send` on the node that has it, and use the "    \
+    "ticket.\nTo find files by name, form a cluster with `firn cluster new`."
 
 /* As cli_each(), with the match in place of each argument. If any argument is
  * ambiguous, `fn` is not called at all. */

@@ -34,7 +34,7 @@ static enum err query_providers(struct cli *c, const struct opts *o,
     enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK)
-        e = get_resolve(c, opts_arg(o, 0), opts_value(o, "owner"), hash, em);
+        e = get_resolve(c, o, opts_arg(o, 0), hash, em);
     if (e != ERR_OK)
         return e;
     snprintf(timeout, sizeof timeout, "%u", timeout_s);

@@ -8,6 +8,9 @@
  *   HASH with transfer options, or TICKET
  *       POST /transfers runs first, and the command waits for its end.
  *
+ * A name of the cluster's list is resolved once, and its content is then fetched by hash. A write during the
+ * download therefore cannot mix two versions.
+ *
  * The node or a member says whether a HASH is that of a collection.
  * In a pipe and without -o, a HASH is written to standard output. A TICKET
  * without a name is only fetched to the node, and its hash is printed. */
@@ -256,6 +259,8 @@ enum err fetch_run(struct cli *c, const struct opts *o,
 /* The output of one blob. The free space is checked before the first byte is written. */
 struct blob_output {
     char hash[HASH_TEXT_SIZE];
+    const char *to;
+    struct manifest_time mtime;
     struct outfile file;
     struct download download;
     struct space space;
@@ -291,12 +296,17 @@ static void on_output_progress(void *arg, uint64_t zeros)
 /* `to` is a file, or "-" for standard output. After a success, the caller must call
  * output_close(). */
 static enum err output_open(struct blob_output *out, struct cli *c,
-                            const char *hash, const char *to, struct errmsg *em)
+                            const struct get_source *src, const char *hash,
+                            const char *to, struct errmsg *em)
 {
     enum err e;
 
-    *out = (struct blob_output){.held = UINT64_MAX, .size = PROGRESS_UNKNOWN};
-    e = outfile_open(&out->file, to, em);
+    *out = (struct blob_output){.held = UINT64_MAX,
+                                .size = PROGRESS_UNKNOWN,
+                                .to = to,
+                                .mtime = src->file.mtime};
+    e = outfile_open_with_mode(
+        &out->file, to, src->file.has_mode ? src->file.mode : OUTFILE_MODE, em);
     if (e != ERR_OK)
         return e;
     snprintf(out->hash, sizeof out->hash, "%s", hash);
@@ -332,9 +342,15 @@ static enum err output_fill(struct blob_output *out, struct cli *c,
 static enum err output_close(struct blob_output *out, enum err e,
                              struct errmsg *em)
 {
-    if (e == ERR_OK)
-        return outfile_commit(&out->file, em);
-    outfile_abort(&out->file);
+    bool is_regular = out->file.name != NULL;
+
+    if (e != ERR_OK) {
+        outfile_abort(&out->file);
+        return e;
+    }
+    e = outfile_commit(&out->file, em);
+    if (e == ERR_OK && is_regular)
+        tree_set_time(out->to, &out->mtime);
     return e;
 }
 
@@ -412,11 +428,12 @@ void get_report_stopped_read(struct cli *c, const char *hash, struct errmsg *em)
 
 /* Write a blob to a file or, for "-", to standard output. If `is_held` is
  * false, the node fetches the missing parts from connected peers. */
-static enum err get_write(struct cli *c, const char *hash, bool is_held,
-                          const char *to, struct errmsg *em)
+static enum err get_write(struct cli *c, const struct get_source *src,
+                          bool is_held, const char *to, struct errmsg *em)
 {
+    const char *hash = src->hash;
     struct blob_output out;
-    enum err e = output_open(&out, c, hash, to, em);
+    enum err e = output_open(&out, c, src, hash, to, em);
 
     if (e != ERR_OK)
         return e;
@@ -534,13 +551,23 @@ enum err get_print_file(const struct cli *c, const char *hash)
     return ERR_OK;
 }
 
+const char *get_name_on_node(const struct get_source *src)
+{
+    return src->is_file && src->name[0] != '\0' &&
+                   strchr(src->name, '/') == NULL
+               ? src->name
+               : NULL;
+}
+
 /* The node finds the predecessor of a file by its name, but cannot know the name of a file that is
  * fetched without its collection. Returns NULL if the file is to get no name. */
 static const char *name_on_node(const struct get_source *src,
                                 const struct manifest_entry *entry,
                                 char out[static MANIFEST_PART_MAX + 1])
 {
-    if (!src->is_collection || entry->fault != NULL ||
+    if (!src->is_collection)
+        return get_name_on_node(src);
+    if (entry->fault != NULL ||
         manifest_top(&entry->path).len != entry->path.len)
         return NULL;
     snprintf(out, MANIFEST_PART_MAX + 1, "%.*s", (int)entry->path.len,
@@ -584,9 +611,10 @@ enum err get_single(struct cli *c, const struct opts *o,
     if (file->entry->size == TREE_SIZE_UNKNOWN && f.base == NULL)
         e = space_check(&space, &need, em);
     if (e == ERR_OK)
-        e = output_open(&out, c, file->hash, to, em);
+        e = output_open(&out, c, src, file->hash, to, em);
     if (e != ERR_OK)
         return e;
+    out.mtime = file->entry->mtime;
     out.download.path = file->path;
     out.download.is_urgent = true;
     e = file->is_held ? output_fill(&out, c, em)
@@ -596,7 +624,6 @@ enum err get_single(struct cli *c, const struct opts *o,
     e = output_close(&out, e, em);
     if (e != ERR_OK || outfile_names_stdout(to))
         return e;
-    tree_set_time(to, &file->entry->mtime);
     return get_print_file(c, src->hash);
 }
 
@@ -647,6 +674,7 @@ static enum err fetch(struct cli *c, const struct opts *o,
         .ticket = src->ticket,
         .keep = has_files(o, src) ? "collection" : NULL,
         .hash = src->hash,
+        .name = get_name_on_node(src),
         .is_sequence = src->is_collection,
         .peers = src->peers,
         .sender = &src->sender,
@@ -696,7 +724,8 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
     json_auto_t *transfer = NULL;
     struct blob_output out;
     bool is_written = to != NULL && !opts_has(o, "detach");
-    enum err e = is_written ? output_open(&out, c, src->hash, to, em) : ERR_OK;
+    enum err e =
+        is_written ? output_open(&out, c, src, src->hash, to, em) : ERR_OK;
 
     if (e != ERR_OK)
         return e;
@@ -711,13 +740,13 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
 }
 
 /* Handle a blob that is already complete on the node. */
-static enum err get_held(struct cli *c, const char *hash, const char *to,
-                         struct errmsg *em)
+static enum err get_held(struct cli *c, const struct get_source *src,
+                         const char *to, struct errmsg *em)
 {
-    enum err e = to != NULL ? get_write(c, hash, true, to, em) : ERR_OK;
+    enum err e = to != NULL ? get_write(c, src, true, to, em) : ERR_OK;
 
     if (e == ERR_OK && c->json && (to == NULL || !outfile_names_stdout(to)))
-        e = get_print_held(c, hash);
+        e = get_print_held(c, src->hash);
     return e;
 }
 
@@ -748,8 +777,9 @@ static enum err get_blob(struct cli *c, const struct opts *o,
     e = fetch_is_held(c, src->hash, &held, em);
     if (e != ERR_OK)
         return e;
-    if (!held && src->peers == NULL && can_stream(c, o, to)) {
-        e = get_write(c, src->hash, false, to, em);
+    /* Only a transfer uses the older version of a file. */
+    if (!held && !src->is_file && can_stream(c, o, to)) {
+        e = get_write(c, src, false, to, em);
         if (e == ERR_OK)
             summary_add_read(c, src->hash);
         return e;
@@ -758,17 +788,19 @@ static enum err get_blob(struct cli *c, const struct opts *o,
      * even if the node has the blob. */
     if (held && !opts_has(o, "detach") && !opts_has(o, "tag") &&
         !opts_has(o, "keep") && !src->is_collection)
-        return get_held(c, src->hash, to, em);
+        return get_held(c, src, to, em);
     return get_by_transfer(c, o, src, to, em);
 }
 
 /* ---- resolving the source ---- */
 
 /* Explain why `word` is not a source, and recognise common mix-ups. */
-static void explain_word(const struct cli *c, const char *word,
-                         struct errmsg *em)
+static void explain_word(const struct cli *c, const struct opts *o,
+                         const char *word, struct errmsg *em)
 {
+    const struct resolve_how how = {.is_local = opts_has(o, "local")};
     size_t len = strlen(word);
+    bool is_hex = strspn(word, "0123456789abcdefABCDEF") == len;
 
     if (strncasecmp(word, "doc", 3) == 0 && len >= HASH_TEXT_SIZE)
         err_set(em, "this is the ticket of a document; use `firn docs join`");
@@ -776,24 +808,22 @@ static void explain_word(const struct cli *c, const char *word,
               strncasecmp(word, "endpoint", 8) == 0) &&
              len >= HASH_TEXT_SIZE)
         err_set(em, "this is the ticket of a node; use `firn connect`");
-    else if (len >= 40 && strspn(word, "0123456789abcdefABCDEF") == len)
+    else if (len >= 40 && is_hex)
         err_set(em, "a hash has %d digits, but this one has %zu",
                 HASH_TEXT_SIZE - 1, len);
+    else if (resolve_hint_similar(c, word, &how, em))
+        return;
     else if (api_hint_lacks_cluster(c))
         err_set(em, "this node has no file with this name, and is not in a "
                     "cluster\n" RESOLVE_SHARE_OR_JOIN);
-    else if (len >= 8 && strspn(word, "0123456789abcdefABCDEF") == len)
-        err_set(em,
-                "neither this node nor a connected member has a file with this "
-                "name\n"
-                "A short hash works only on a node that has the file. Use the "
-                "name, or the "
-                "complete hash from `firn ls -q` on that node.");
+    else if (len >= 8 && is_hex)
+        err_set(em, "the cluster has no file with this name\n"
+                    "A short hash works only on a node that has the file. Use "
+                    "the name, or the complete hash from `firn ls --long`.");
     else
-        err_set(em,
-                "neither this node nor a connected member has a file with this "
-                "name\n"
-                "To get it from another node, run `firn send` on that node.");
+        err_set(em, "the cluster has no file with this name\n"
+                    "`firn ls` lists the files. To get one from a node outside "
+                    "the cluster, run `firn send` on that node.");
 }
 
 static json_t *ticket_peers(const struct ticket *t)
@@ -836,10 +866,11 @@ static bool hint_is_no_image(struct cli *c, const struct image_ref *ref)
            image_find_content(c, ref, "", hash, NULL) == ERR_NOT_FOUND;
 }
 
-/* Resolve an image such as "debian:12.4". Tags and file names take
+/* Resolve an image such as "debian:12.4". Files and tags take
  * precedence. */
-static enum err find_image(struct cli *c, const char *word,
-                           struct get_source *out, struct errmsg *em)
+static enum err find_image(struct cli *c, const struct opts *o,
+                           const char *word, struct get_source *out,
+                           struct errmsg *em)
 {
     struct image_ref ref;
     enum err e = image_ref_read(word, NULL, &ref, em);
@@ -847,65 +878,86 @@ static enum err find_image(struct cli *c, const char *word,
     if (e == ERR_OK)
         e = image_source(c, &ref, out, em);
     if (e == ERR_INVALID || (e == ERR_NOT_FOUND && hint_is_no_image(c, &ref))) {
-        explain_word(c, word, em);
+        explain_word(c, o, word, em);
         e = ERR_NOT_FOUND;
     }
     return e;
 }
 
-/* Replace the message if `word` is a path inside a folder, which `firn ls` accepts. */
-static void hint_at_path(struct cli *c, const char *word, struct errmsg *em)
+/* An image stays available while no member responds, unless the node knows a file of that name. */
+static enum err find_image_offline(struct cli *c, const struct opts *o,
+                                   const char *word, struct get_source *out,
+                                   struct errmsg *em)
 {
-    size_t len = strcspn(word, "/");
-    char *top =
-        len > 0 && len < resolve_name_len(word) ? strndup(word, len) : NULL;
-    bool is_folder = false;
+    const struct resolve_how how = {.is_local = true};
+    struct errmsg unavailable = *em;
+    struct resolved resolved;
+    enum err e = resolve_word(c, word, &how, &resolved, em);
 
-    if (top != NULL && resolve_is_folder(c, top, &is_folder, NULL) == ERR_OK &&
-        is_folder)
-        err_set(em,
-                "A part of a folder cannot be downloaded by its path. Run "
-                "`firn get %s` for the whole folder.",
-                shell_word(top).text);
-    free(top);
+    if (e == ERR_NOT_FOUND)
+        e = find_image(c, o, word, out, em);
+    else if (e == ERR_OK)
+        e = ERR_NOT_FOUND;
+    *em = e == ERR_OK          ? (struct errmsg){0}
+          : e == ERR_NOT_FOUND ? unavailable
+                               : *em;
+    return e == ERR_NOT_FOUND ? ERR_REFUSED : e;
 }
 
-static enum err find_named(struct cli *c, const char *word, const char *owner,
-                           struct get_source *out, struct errmsg *em)
+static enum err find_part(struct cli *c, const struct opts *o, const char *word,
+                          struct get_source *src, struct errmsg *em)
 {
-    struct resolved resolved;
-    enum err e = resolve_newest(c, word, owner, &resolved, em);
+    size_t skipped = src->file.name_len + 1;
+    char *path = strndup(word + skipped, resolve_name_len(word) - skipped);
+    enum err e =
+        path != NULL ? get_select_part(c, o, src, path, em) : ERR_NOMEM;
 
-    if (e != ERR_OK && owner != NULL)
-        return e;
-    if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL)
-        return find_image(c, word, out, em);
-    if (e == ERR_NOT_FOUND) {
-        explain_word(c, word, em);
-        hint_at_path(c, word, em);
-    }
+    free(path);
+    return e;
+}
+
+/* The caller frees `out->part`. */
+static enum err find_named(struct cli *c, const struct opts *o,
+                           const char *word, struct get_source *out,
+                           struct errmsg *em)
+{
+    const struct resolve_how how = {.owner = opts_value(o, "owner"),
+                                    .is_local = opts_has(o, "local"),
+                                    .accepts_path = true,
+                                    .is_for_reading = true};
+    bool may_be_image = how.owner == NULL && strchr(word, ':') != NULL;
+    struct resolved resolved;
+    enum err e = resolve_word(c, word, &how, &resolved, em);
+
+    if (may_be_image && e != ERR_OK &&
+        strcmp(c->problem, "list_unavailable") == 0)
+        return find_image_offline(c, o, word, out, em);
+    if (may_be_image && e == ERR_NOT_FOUND)
+        return find_image(c, o, word, out, em);
+    if (resolved.is_unknown)
+        explain_word(c, o, word, em);
     if (e != ERR_OK)
         return e;
     memcpy(out->hash, resolved.hash, sizeof out->hash);
-    /* Another node must not choose the name of the local file. */
-    snprintf(out->name, sizeof out->name, "%s",
-             resolved.peers != NULL ? word : resolved.name);
+    memcpy(out->name, resolved.name, sizeof out->name);
     out->is_collection = resolved.is_collection;
     out->is_named = true;
-    out->is_stale = resolved.is_stale;
-    out->peers = resolved.peers;
-    return ERR_OK;
+    out->is_file = resolved.is_file;
+    out->file = resolved.file;
+    return out->is_file && out->file.name_len < resolve_name_len(word)
+               ? find_part(c, o, word, out, em)
+               : ERR_OK;
 }
 
-enum err get_resolve(struct cli *c, const char *word, const char *owner,
+enum err get_resolve(struct cli *c, const struct opts *o, const char *word,
                      char out[static HASH_TEXT_SIZE], struct errmsg *em)
 {
     struct get_source src = {0};
     bool is_hash = text_is_hash(word);
-    enum err e = is_hash ? ERR_OK : find_named(c, word, owner, &src, em);
+    enum err e = is_hash ? ERR_OK : find_named(c, o, word, &src, em);
 
     snprintf(out, HASH_TEXT_SIZE, "%s", is_hash ? word : src.hash);
-    json_decref(src.peers);
+    get_part_free(src.part);
     return e;
 }
 
@@ -933,7 +985,7 @@ static enum err find_source(struct cli *c, const struct opts *o,
     else if (text_is_hash(pasted) && hash_parse(pasted, &h) == ERR_OK)
         hash_format(&h, out->hash);
     else
-        return find_named(c, word, opts_value(o, "owner"), out, em);
+        return find_named(c, o, word, out, em);
     if (!opts_has(o, "sequence"))
         return ERR_OK;
     if (out->ticket != NULL) {
@@ -950,18 +1002,20 @@ static enum err find_source(struct cli *c, const struct opts *o,
 static enum err find_details(struct cli *c, struct get_source *src,
                              struct errmsg *em)
 {
+    const struct resolve_how how = {.is_for_reading = true};
     struct resolved resolved;
-    enum err e = resolve_newest(c, src->hash, NULL, &resolved, em);
+    enum err e = resolve_word(c, src->hash, &how, &resolved, em);
 
     if (e == ERR_OK) {
-        json_decref(resolved.peers);
         memcpy(src->name, resolved.name, sizeof src->name);
         /* A ticket for the list alone would not fetch the files. */
         if (resolved.is_collection)
             src->ticket = NULL;
         src->is_collection |= resolved.is_collection;
     }
-    return e == ERR_NOT_FOUND ? ERR_OK : e;
+    if (resolved.is_unknown)
+        *em = (struct errmsg){0};
+    return resolved.is_unknown ? ERR_OK : e;
 }
 
 /* ---- the older version ---- */
@@ -983,23 +1037,23 @@ static enum err note_file(const json_t *item, void *arg)
 
 /* Resolve --base to a blob. A collection with one file, as `firn send` creates
  * it, stands for that file. */
-static enum err find_base(struct cli *c, const char *word,
+static enum err find_base(struct cli *c, const struct opts *o, const char *word,
                           char out[static HASH_TEXT_SIZE], struct errmsg *em)
 {
     struct only_file only = {.hash = out};
     struct resolved resolved;
     struct get_source image = {0};
-    enum err e = resolve_local(c, word, &resolved, em);
+    enum err e = resolve_stored(c, word, &resolved, em);
 
     if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL) {
-        e = find_image(c, word, &image, em);
+        e = find_image(c, o, word, &image, em);
         if (e == ERR_OK) {
             memcpy(out, image.hash, HASH_TEXT_SIZE);
             return ERR_OK;
         }
     }
     if (e == ERR_NOT_FOUND)
-        err_set(em, "--base: nothing on the node has this name");
+        err_set(em, "--base: no file or image has this name");
     if (e != ERR_OK)
         return e;
     memcpy(out, resolved.hash, HASH_TEXT_SIZE);
@@ -1039,7 +1093,8 @@ static bool wants_files(const struct cli *c, const struct opts *o,
         return is_image_to_device(src, opts_value(o, "output"));
     if (opts_has(o, "output"))
         return src->is_image ||
-               (src->has_label && get_is_folder(opts_value(o, "output"))) ||
+               ((src->has_label || src->is_file) &&
+                get_is_folder(opts_value(o, "output"))) ||
                has_files(o, src);
     if (src->is_named || src->has_label ||
         (src->is_collection && src->ticket != NULL))
@@ -1100,9 +1155,9 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
         e = ERR_INVALID;
     }
     if (e == ERR_OK && opts_has(o, "base"))
-        e = find_base(c, opts_value(o, "base"), src->base, em);
+        e = find_base(c, o, opts_value(o, "base"), src->base, em);
     if (e == ERR_OK && is_bare_hash(src) && !wants_files(c, o, src))
-        e = resolve_is_folder(c, src->hash, &src->is_collection, em);
+        e = find_details(c, src, em);
     if (e != ERR_OK)
         return e;
     if (wants_files(c, o, src)) {
@@ -1120,6 +1175,34 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
                                            : get_blob(c, o, src, to, em);
 }
 
+/* The transfer's own error names an arbitrary member, and advises a ticket. */
+static void explain_unreachable(struct cli *c, const struct get_source *src,
+                                struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = src->hash,
+                      .suffix = "/providers"};
+    json_auto_t *v = thing_hint(c, &t);
+    const json_t *provider;
+    struct errmsg text;
+    size_t i;
+
+    json_array_foreach(json_object_get(v, "items"), i, provider)
+    {
+        if (strcmp(api_str(provider, "state"), "complete") == 0)
+            return;
+    }
+    if (v == NULL)
+        return;
+    resolve_note_missing(c, v);
+    err_set(&text,
+            "No online member has the current version, which %s wrote.\n"
+            "Start a member that has a copy, or store the file again.",
+            src->file.writer);
+    problem_reword(em, text.text);
+}
+
 static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *word = opts_arg(o, 0);
@@ -1134,7 +1217,10 @@ static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK) {
         cli_note_relay(c, "ticket", src.sender.relay);
         e = get_run(c, o, &src, em);
+        if (src.is_file && (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
+            explain_unreachable(c, &src, em);
     }
+    get_part_free(src.part);
     json_decref(src.peers);
     free(pasted);
     if (e == ERR_CANCELLED && interrupt_seen())
@@ -1153,6 +1239,8 @@ static const struct opt get_options[] = {
     {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,
      "also try this node; can be repeated"},
     RESOLVE_OPT_OWNER,
+    {"local", 0, NULL, OPT_NOTHING,
+     "use this node's own list, which may be outdated"},
     {"base", 'b', "WHAT", OPT_THINGS,
      "fetch only what differs from this older version"},
     {"tag", 't', "NAME", OPT_TAGS, "tag the download on the node"},
@@ -1190,12 +1278,14 @@ const struct cmd get_commands[] = {
      .synopsis = "WHAT",
      .summary = "download a file, a folder or an image",
      .help =
-         "Write a file or folder into the current directory. WHAT is a ticket\n"
-         "(printed by `firn send`), a tag, a file name, a hash, or an image\n"
-         "such as debian:12.4. A name means the content that any member added\n"
-         "last. A warning is printed if an offline member may have newer\n"
-         "content, or if this node has added other content; --owner then\n"
-         "selects the member.\n"
+         "Write a file or folder into the current directory. WHAT is a name\n"
+         "from `firn ls`, a ticket from `firn send`, a hash, or an image such\n"
+         "as debian:12.4. The name models/llama.bin writes llama.bin. A path\n"
+         "inside a folder, such as data/val, downloads only that part.\n"
+         "\n"
+         "A name means the cluster's current version. If that is unreachable,\n"
+         "the command fails, and never writes an older one. A new file gets\n"
+         "the stored mode under the umask; an existing one keeps its mode.\n"
          "\n"
          "Local files that are already identical are skipped. Without\n"
          "--force, a file that differs is not replaced, and existing files\n"
@@ -1213,8 +1303,9 @@ const struct cmd get_commands[] = {
          "folder is deleted. If the sender's folder has no files, the\n"
          "deletions need --force.\n"
          "\n"
-         "A name is found only on this node and in its cluster. From any\n"
-         "other node, you can download only what that node has shared.\n"
+         "If the cluster has never had the name, WHAT can also be a tag of\n"
+         "this node, or the name of a download. From a node outside the\n"
+         "cluster, you can download only what that node has shared.\n"
          "\n"
          "If the node has an older version of a large file, under the same\n"
          "name or at the same path of a folder, it downloads only the changed\n"

@@ -8,11 +8,12 @@
 
 #include "base/err.h"
 #include "cli/client/api.h"
+#include "cli/client/resolve.h"
 #include "cli/cmd/transfers.h"
 #include "crypto/hash.h"
 #include "crypto/node_addr.h"
 
-struct manifest_entry;
+struct get_part;
 struct opts;
 
 #define GET_STOPPED "Stopped. Run the command again to resume."
@@ -22,29 +23,36 @@ struct get_source {
     struct node_addr sender; /* the node in the ticket, or zeroed */
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
-    bool is_image;  /* a named source that is an image */
-    bool is_named;  /* given by tag, name or hash prefix */
-    bool is_stale;  /* as in struct resolved */
+    bool is_image; /* a named source that is an image */
+    bool is_named; /* given by tag, name or hash prefix */
+    bool is_file;  /* a named source that is a file or folder of the cluster */
+    struct resolved_file file; /* zeroed unless `is_file` */
+    struct get_part *
+        part; /* a directory inside the folder, or NULL; see get_select_part() */
     bool has_label; /* the ticket has a name, and possibly `bytes` */
     uint64_t bytes; /* total size claimed by the ticket; 0: unknown */
-    char name[256]; /* of a single file, "" if none is known */
-    json_t *peers;  /* peers that have the content, or NULL */
+    char name
+        [256]; /* of a single file, or of a cluster's folder; "" if none is known */
+    json_t *peers;             /* the addresses in the ticket, or NULL */
     char base[HASH_TEXT_SIZE]; /* hash of --base, or "" */
     uint64_t disk_bytes;       /* of an image: the virtual size */
     bool needs_conversion;     /* of an image: the file differs from its disk */
     char archive[16]; /* of an image that is not a disk: its type, or "" */
 };
 
-/* Resolve a hash, a tag, a file name or an image as `firn get` does, which includes other nodes.
- * `owner` is the value of --owner, or NULL. */
-ERR_RESULT enum err get_resolve(struct cli *c, const char *word,
-                                const char *owner,
+/* Resolve a hash, a name or an image as `firn get` does, with the options --owner and --local. */
+ERR_RESULT enum err get_resolve(struct cli *c, const struct opts *o,
+                                const char *word,
                                 char out[static HASH_TEXT_SIZE],
                                 struct errmsg *em);
 
 /* Run `firn get` for a source that is already resolved. */
 ERR_RESULT enum err get_run(struct cli *c, const struct opts *o,
                             struct get_source *src, struct errmsg *em);
+
+/* The name that the node stores with the download of a cluster's file, so that a consumer finds it as the
+ * base of the next version. NULL for any other source. Borrowed from `src`. */
+const char *get_name_on_node(const struct get_source *src);
 
 /* The only file of a source. */
 struct get_file {

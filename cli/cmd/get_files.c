@@ -1,13 +1,13 @@
 /* A collection is written in six steps:
  *
  *   1. load_list() reads the file names. The node first fetches the two
- *      small blobs that contain them.
+ *      small blobs that contain them. select_root() may rename the folder, or keep only a part.
  *   2. With --delete, prune_plan() finds what the list lacks. Then
  *      tree_writer_open() finds the local files that are identical.
  *   3. check_space() checks the known sizes. The check is repeated as more
  *      sizes become known.
  *   4. fetch_files() runs one transfer for all files. If the node lacks a file
- *      that is identical here, each wanted file gets its own transfer instead.
+ *      that is identical here, or only a part is wanted, each wanted file gets its own transfer instead.
  *   5. Meanwhile, copy_files() writes the files as they arrive on the node.
  *      It starts once the total size is known to fit.
  *   6. finish_deletions() deletes what step 2 has found. Only an entry that is
@@ -26,6 +26,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "base/text.h"
 #include "cli/client/download.h"
 #include "cli/client/get_bases.h"
 #include "cli/client/get_copy.h"
@@ -34,6 +35,8 @@
 #include "cli/client/get_lock.h"
 #include "cli/client/get_protect.h"
 #include "cli/client/get_prune.h"
+#include "cli/client/get_root.h"
+#include "cli/client/outfile.h"
 #include "cli/client/resolve.h"
 #include "cli/client/space.h"
 #include "cli/client/summary.h"
@@ -48,12 +51,18 @@
 /* For a smaller update, waiting for the node's copy costs less than separate flushes. */
 #define FLUSH_EACH_BYTES (UINT64_C(64) << 20)
 
+struct get_part {
+    struct file_list list;
+    struct get_root root;
+};
+
 /* The state of one call of get_files(). */
 struct get_job {
     struct cli *c;
     const struct opts *o;
     const struct get_source *src;
     struct file_list list;
+    struct get_root root;
     bool is_list_new;    /* the node has fetched the list for this command */
     bool lacks_presence; /* `list` treats all files as missing on the node */
     struct tree_writer writer;
@@ -240,24 +249,45 @@ static enum err load_skipped(struct get_job *g, struct errmsg *em)
         hash_format((const struct hash *)sequence.ptr, hash);
         e = read_part(g, hash, &g->protection.metadata, em);
     }
+    if (e == ERR_OK)
+        e = protection_read_skipped(&g->protection,
+                                    sequence.len / HASH_SIZE - 1, &g->root);
     buf_clear(&sequence);
-    return e == ERR_OK ? protection_read_skipped(&g->protection, g->list.files)
-                       : e;
+    return e;
+}
+
+/* Follows the node's complete listing through a list that may have only a part of it. */
+struct list_cursor {
+    size_t position; /* of the listing's next item */
+    size_t next;     /* index of an entry */
+};
+
+/* Returns whether the listing's next item is an entry of `l`, and then sets `*entry`. */
+static bool advance_cursor(struct list_cursor *at, const struct file_list *l,
+                           size_t *entry)
+{
+    size_t position = at->position++;
+
+    if (at->next == l->len || l->blobs[at->next].position != position)
+        return false;
+    *entry = at->next++;
+    return true;
 }
 
 struct presence_walk {
     struct file_list *list;
-    size_t next;
+    struct list_cursor at;
 };
 
 static enum err keep_presence(const json_t *item, void *arg)
 {
     struct presence_walk *walk = arg;
     struct listed_blob *blob;
+    size_t entry;
 
-    if (walk->next == walk->list->len)
+    if (!advance_cursor(&walk->at, walk->list, &entry))
         return ERR_OK;
-    blob = &walk->list->blobs[walk->next++];
+    blob = &walk->list->blobs[entry];
     blob->space =
         api_u64(item, "space_needed", api_u64(item, "size", blob->space));
     blob->is_held = api_flag(item, "held");
@@ -315,8 +345,112 @@ static enum err make_list(struct get_job *g, struct errmsg *em)
     json_object_set_new(
         item, "held",
         json_boolean(strcmp(api_str(status, "state"), "complete") == 0));
-    return json_object_get(item, "held") != NULL ? file_list_add(item, &g->list)
-                                                 : ERR_NOMEM;
+    e = json_object_get(item, "held") != NULL ? file_list_add(item, &g->list)
+                                              : ERR_NOMEM;
+    if (e != ERR_OK)
+        return e;
+    g->list.entries->mtime = g->src->file.mtime;
+    if (g->src->file.has_mode)
+        g->list.entries->mode = outfile_apply_umask(g->src->file.mode);
+    return ERR_OK;
+}
+
+/* ---- the name of a folder, and its parts ---- */
+
+static enum err select_root(struct get_job *g, const char *part)
+{
+    char name[MANIFEST_PART_MAX + 1];
+
+    choose_name(g->src, name);
+    return get_root_select(&g->root, &g->list, part, name);
+}
+
+static enum err load_source(struct get_job *g, struct errmsg *em)
+{
+    const struct get_source *src = g->src;
+    enum err e;
+
+    if (src->part != NULL) {
+        g->list = src->part->list;
+        g->root = src->part->root;
+        src->part->list = (struct file_list){0};
+        return ERR_OK;
+    }
+    if (!src->is_collection)
+        return make_list(g, em);
+    e = load_list(g, em);
+    return e == ERR_OK && src->is_file && !src->file.has_file_name
+               ? select_root(g, "")
+               : e;
+}
+
+static void become_file(struct get_source *src, const struct file_list *l)
+{
+    uint64_t size = l->entries->size;
+
+    memcpy(src->hash, l->blobs->hash, sizeof src->hash);
+    src->is_collection = false;
+    src->file.size = size != TREE_SIZE_UNKNOWN ? size : src->file.size;
+    src->file.has_mode = true;
+    src->file.mode = l->entries->mode;
+    src->file.mtime = l->entries->mtime;
+}
+
+/* These options act on one transfer, which a part does not have. */
+static enum err refuse_transfer_options(const struct opts *o, struct errmsg *em)
+{
+    static const char *const names[] = {"keep", "tag", "detach", "base",
+                                        "sequence"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (opts_has(o, names[i])) {
+            err_set(em,
+                    "--%s applies to a file or to a complete folder, not to a "
+                    "directory inside a folder",
+                    names[i]);
+            return ERR_INVALID;
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err keep_part(struct get_job *g, struct get_source *src)
+{
+    src->part = malloc(sizeof *src->part);
+    if (src->part == NULL)
+        return ERR_NOMEM;
+    *src->part = (struct get_part){g->list, g->root};
+    g->list = (struct file_list){0};
+    return ERR_OK;
+}
+
+enum err get_select_part(struct cli *c, const struct opts *o,
+                         struct get_source *src, const char *path,
+                         struct errmsg *em)
+{
+    struct get_job g = {
+        .c = c, .o = o, .src = src, .lock = PTHREAD_MUTEX_INITIALIZER};
+    enum err e = load_list(&g, em);
+
+    cancel_parts(&g, e, em);
+    snprintf(src->name, sizeof src->name, "%s", path_last_part(path));
+    if (e == ERR_OK && (e = select_root(&g, path)) == ERR_NOT_FOUND)
+        err_set(em, "The folder has no \"%s\".",
+                manifest_show(slice_of_string(path)).text);
+    if (e == ERR_OK && g.list.len == 1 && g.list.files == 1 &&
+        slice_equal(g.list.entries->path, slice_of_string(g.root.local)))
+        become_file(src, &g.list);
+    else if (e == ERR_OK && (e = refuse_transfer_options(o, em)) == ERR_OK)
+        e = keep_part(&g, src);
+    file_list_clear(&g.list);
+    return e;
+}
+
+void get_part_free(struct get_part *part)
+{
+    if (part != NULL)
+        file_list_clear(&part->list);
+    free(part);
 }
 
 /* ---- callbacks of the tree writer ---- */
@@ -629,7 +763,7 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
 
 struct size_walk {
     struct get_job *g;
-    size_t next;    /* index of an entry */
+    struct list_cursor at;
     size_t counted; /* wanted files whose size is in `total` */
     uint64_t total;
 };
@@ -639,15 +773,17 @@ static enum err keep_size(const json_t *item, void *arg)
     struct size_walk *walk = arg;
     struct get_job *g = walk->g;
     uint64_t size = api_u64(item, "size", TREE_SIZE_UNKNOWN);
+    size_t entry;
 
-    if (walk->counted < g->wanted_len &&
-        g->wanted[walk->counted] == walk->next && size != TREE_SIZE_UNKNOWN) {
+    if (!advance_cursor(&walk->at, &g->list, &entry))
+        return ERR_OK;
+    if (walk->counted < g->wanted_len && g->wanted[walk->counted] == entry &&
+        size != TREE_SIZE_UNKNOWN) {
         walk->total += size;
         if (++walk->counted == g->wanted_len)
             g->total = walk->total;
     }
-    if (walk->next < g->list.len)
-        g->sizes[walk->next++] = api_u64(item, "space_needed", size);
+    g->sizes[entry] = api_u64(item, "space_needed", size);
     return ERR_OK;
 }
 
@@ -751,6 +887,8 @@ static bool needs_transfer(const struct get_job *g)
 
     if (opts_has(g->o, "tag"))
         return true;
+    if (g->src->part != NULL)
+        return false;
     for (size_t i = 0; i < g->list.len; i++) {
         if (g->list.entries[i].kind != MANIFEST_FILE ||
             g->list.blobs[i].is_held)
@@ -792,6 +930,7 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
                              .peers = g->src->peers,
                              .sender = &g->src->sender,
                              .keep = choose_keep(g),
+                             .name = get_name_on_node(g->src),
                              .check = check_transfer,
                              .arg = g,
                              .label = g->label,
@@ -1360,15 +1499,8 @@ enum err get_files(struct cli *c, const struct opts *o,
                         .lock = PTHREAD_MUTEX_INITIALIZER};
     enum err e;
 
-    /* The target may have a newer version, whose files no online member has. */
-    if (src->is_stale && opts_has(o, "delete")) {
-        err_set(em, "this version may be outdated, so --delete is refused\n"
-                    "Use --force, which deletes nothing, or a ticket; or send "
-                    "the intended version again.");
-        return ERR_CONFLICT;
-    }
     buf_init(&g.notes, SIZE_MAX / 2);
-    e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
+    e = load_source(&g, em);
     if (e == ERR_OK && to != NULL && is_file_output(&g.list, to)) {
         struct get_file file = {.hash = g.list.blobs[0].hash,
                                 .entry = &g.list.entries[0],

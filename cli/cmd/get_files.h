@@ -9,6 +9,7 @@
 #include "base/err.h"
 
 struct cli;
+struct get_part;
 struct get_source;
 struct opts;
 
@@ -16,13 +17,25 @@ struct opts;
  * gets that name ("-" is standard output) and several files go into that
  * folder. Identical local files are neither fetched nor written, and different
  * ones are replaced only with --force or --delete. Without `to`, a foreign source writes
- * nothing but ./NAME.
+ * nothing but ./NAME. A folder of the cluster is written as the last segment of its name, unless its
+ * entry has a file name, as that of a tag does; it then keeps the paths that were stored.
  *
  * Errors are those of fetch_run(), tree_writer_fetch() and space_check(), and
  * ERR_CONFLICT if a file was left out or not deleted; a note names each such file. */
 ERR_RESULT enum err get_files(struct cli *c, const struct opts *o,
                               const struct get_source *src, const char *to,
                               struct errmsg *em);
+
+/* Narrow the cluster's folder `src` to the path `path` inside it. The node fetches only the folder's
+ * index for this. A file becomes a source of its own. Otherwise `src->part` is set, which serves one
+ * call of get_files(), and which the caller frees.
+ *   ERR_NOT_FOUND  the folder has no such path
+ *   ERR_INVALID    an option applies only to a complete folder
+ * The other errors are those of fetch_run(). */
+ERR_RESULT enum err get_select_part(struct cli *c, const struct opts *o,
+                                    struct get_source *src, const char *path,
+                                    struct errmsg *em);
+void get_part_free(struct get_part *part); /* accepts NULL */
 
 /* Returns ERR_INVALID if --delete or --dry-run is given. */
 ERR_RESULT enum err get_refuse_folder_options(const struct opts *o,

@@ -213,13 +213,14 @@ static enum err verify_one(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* As in `firn get`, tags and file names take precedence over an image such as "debian:12.4". */
+/* As in `firn get`, files and tags take precedence over an image such as "debian:12.4". */
 static enum err resolve_file_or_image(struct cli *c, const char *word,
                                       struct resolved *out, struct errmsg *em)
 {
     json_auto_t *image = NULL;
     struct errmsg missing;
-    enum err e = resolve_hash(c, word, out, em);
+    enum err e = text_is_hash(word) ? resolve_hash(c, word, out, em)
+                                    : resolve_stored(c, word, out, em);
 
     if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL)
         return e;

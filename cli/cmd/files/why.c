@@ -14,8 +14,11 @@ static enum err find_content(struct cli *c, const char *word,
     json_auto_t *image = NULL;
     struct errmsg missing;
     char pin[256];
-    enum err e = resolve_local(c, word, out, em);
+    enum err e = resolve_stored(c, word, out, em);
 
+    /* A blob can outlast the file of the same name. */
+    if (out->is_deleted && (e = resolve_on_node(c, word, out, em)) == ERR_OK)
+        *em = (struct errmsg){0};
     if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL)
         return e;
     missing = *em;
@@ -25,7 +28,7 @@ static enum err find_content(struct cli *c, const char *word,
     if (image != NULL)
         snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
     else if (e == ERR_OK)
-        e = resolve_local(c, pin, out, em);
+        e = resolve_on_node(c, pin, out, em);
     if (e == ERR_NOT_FOUND)
         *em = missing;
     return e;
@@ -105,6 +108,5 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
         putchar('\n');
         e = print_holds(versions, "VERSION HOLD");
     }
-    json_decref(what.peers);
     return e;
 }

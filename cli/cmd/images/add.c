@@ -402,6 +402,8 @@ static enum err send_file(struct cli *c, const struct opts *o,
 static enum err find_blob(struct cli *c, const struct opts *o,
                           struct add_request *w, struct errmsg *em)
 {
+    const struct resolve_how how = {.owner = opts_value(o, "owner"),
+                                    .is_for_reading = true};
     enum err e = ERR_NOT_FOUND;
 
     if (!text_is_hash(w->file) && w->signer != NULL) {
@@ -413,12 +415,11 @@ static enum err find_blob(struct cli *c, const struct opts *o,
         return ERR_NOT_FOUND;
     }
     if (!text_is_hash(w->file))
-        e = resolve_newest(c, w->file, opts_value(o, "owner"), &w->resolved,
-                           em);
+        e = resolve_word(c, w->file, &how, &w->resolved, em);
     else
         e = resolve_local(c, w->file, &w->resolved, em);
-    if (e == ERR_NOT_FOUND && !opts_has(o, "owner"))
-        err_set(em, "there is no file %s, either locally or on the node",
+    if (w->resolved.is_unknown)
+        err_set(em, "there is no file %s, either locally or in the cluster",
                 w->file);
     if (e == ERR_OK && w->resolved.is_collection) {
         err_set(em, "%s is a folder; an image is one file", w->file);
@@ -432,10 +433,8 @@ static enum err find_blob(struct cli *c, const struct opts *o,
 static enum err fetch_blob(struct cli *c, const struct opts *o,
                            const struct add_request *w, struct errmsg *em)
 {
-    struct fetch_params f = {.hash = w->resolved.hash,
-                             .peers = w->resolved.peers,
-                             .keep = "cache",
-                             .label = w->file};
+    struct fetch_params f = {
+        .hash = w->resolved.hash, .keep = "cache", .label = w->file};
     json_auto_t *transfer = NULL;
     bool is_held = false;
     enum err e = fetch_is_held(c, w->resolved.hash, &is_held, em);
@@ -948,8 +947,7 @@ static enum err add_with_copies(struct cli *c, const struct opts *o,
             return e;
         *em = (struct errmsg){0};
         json_decref(*out);
-        json_decref(w->resolved.peers);
-        *out = w->resolved.peers = NULL;
+        *out = NULL;
     }
 }
 
@@ -974,6 +972,5 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
         e = opts_has(o, "detach") ? import_print_started(c, image)
                                   : print_added(c, &w, image);
     json_decref(w.replicas);
-    json_decref(w.resolved.peers);
     return cli_result(e, em, "images add %s", opts_arg(o, 0));
 }
