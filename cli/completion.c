@@ -552,6 +552,17 @@ static enum err print_items(struct cli *c, struct words *w,
     return e == ERR_LIMIT ? ERR_OK : e;
 }
 
+/* The node's own names are still offered if no member responds. */
+static void hint_files(const struct cli *c, const char *begun)
+{
+    struct words w = {.kind = "files", .begun = begun};
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/files");
+    path_query(&p, "prefix", *begun != '\0' ? begun : NULL);
+    (void)pages_hint(c, &p, print_item, &w);
+}
+
 static enum err print_nodes(struct cli *c, struct errmsg *em)
 {
     json_t *doc = NULL, *node;
@@ -582,6 +593,8 @@ static enum err cmd_complete(struct cli *c, const struct opts *o,
         return ERR_OK;
     if (strcmp(w.kind, "nodes") == 0)
         return print_nodes(c, em);
+    if (strcmp(w.kind, "sources") == 0 || strcmp(w.kind, "things") == 0)
+        hint_files(c, w.begun);
     if (strcmp(w.kind, "sources") == 0) {
         w.kind = "things";
         e = print_items(c, &w, o, em);

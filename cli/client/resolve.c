@@ -290,6 +290,14 @@ static void read_item(const json_t *item, struct resolved *out)
         snprintf(out->name, sizeof out->name, "%.255s", path_last_part(name));
 }
 
+void resolve_explain_deleted(const char *word, struct errmsg *em)
+{
+    err_set(em,
+            "\"%s\" has been deleted. `firn ls --former` lists the versions "
+            "of the past week.",
+            manifest_show(slice_of_string(word)).text);
+}
+
 /* A tag's collection of one file stands for that file. A warning is printed even with --quiet. */
 static void hint_at_other_tag(struct cli *c, const char *name,
                               const struct resolved *file)
@@ -321,10 +329,7 @@ static enum err find_in_cluster(struct cli *c, const char *word,
     if (e != ERR_OK)
         return e;
     if (out->is_deleted)
-        err_set(em,
-                "\"%s\" has been deleted. `firn ls --former` lists the "
-                "versions of the past week.",
-                manifest_show(slice_of_string(word)).text);
+        resolve_explain_deleted(word, em);
     if (item == NULL)
         return ERR_NOT_FOUND;
     read_item(item, out);

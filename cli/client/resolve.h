@@ -101,6 +101,8 @@ void resolve_item_text(const json_t *item, const char *key, char *out,
                        size_t cap);
 void resolve_item_name(const json_t *item, char out[static FILE_NAME_SIZE]);
 
+void resolve_explain_deleted(const char *word, struct errmsg *em);
+
 /* If the unknown `word` is a prefix of names, or resembles one, say so in `em` and return true. */
 bool resolve_hint_similar(const struct cli *c, const char *word,
                           const struct resolve_how *how, struct errmsg *em);

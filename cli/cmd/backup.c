@@ -104,7 +104,8 @@ static void print_notes(const struct cli *c, const struct backup *b)
         cli_note(&loud,
                  "Warning: %" PRIu64
                  " %s damaged or incomplete on the node, so "
-                 "the backup keeps its earlier copy. `firn ls` shows which are "
+                 "the backup keeps its earlier copy. `firn ls --here` shows "
+                 "which are "
                  "incomplete.",
                  b->kept, b->kept == 1 ? "file is" : "files are");
     if (b->kept_files.count > 0)
@@ -132,7 +133,7 @@ static enum err report_gaps(const struct backup *b, struct errmsg *em)
         cli_note(
             &loud,
             "The data of %" PRIu64 " file%s is missing on the node's disk. "
-            "`firn ls -q | xargs firn verify` identifies %s.",
+            "`firn ls --here -q | xargs firn verify` identifies %s.",
             b->lost, b->lost == 1 ? "" : "s", b->lost == 1 ? "it" : "them");
     if (b->may_lack_writes)
         cli_note(&loud,

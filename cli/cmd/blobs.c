@@ -200,11 +200,16 @@ static enum err cmd_prune(struct cli *c, const struct opts *o,
 /* ---- options and help ---- */
 
 static const struct opt ls_options[] = {
+    {"long", 'l', NULL, OPT_NOTHING, "also show modes and hashes"},
+    {"former", 0, NULL, OPT_NOTHING,
+     "list the week's replaced and deleted versions"},
+    {"local", 0, NULL, OPT_NOTHING,
+     "use this node's own list, which may be outdated"},
+    {"here", 0, NULL, OPT_NOTHING, "list what this node stores instead"},
     {"state", 's', "STATE", OPT_NOTHING,
-     "list only complete or only partial files"},
-    {"tag", 't', "NAME", OPT_TAGS, "list only the file with this tag"},
-    {"long", 'l', NULL, OPT_NOTHING,
-     "print names and total sizes, also in a pipe"},
+     "as --here, but only complete or partial files"},
+    {"tag", 't', "NAME", OPT_TAGS,
+     "as --here, but only the file with this tag"},
     {"why", 0, "WHAT", OPT_THINGS, "show why the node keeps a file or image"},
     {0},
 };
@@ -229,24 +234,28 @@ static const struct opt prune_options[] = {
 
 const struct cmd blobs_commands[] = {
     {.name = "ls",
-     .synopsis = "[FOLDER]",
-     .summary = "list the files and folders on the node",
+     .synopsis = "[PREFIX | FOLDER]",
+     .summary = "list the files and folders of the cluster",
      .help =
-         "List the files and folders on the node. A terminal shows the size\n"
-         "in binary units (1 KiB is 1024 bytes), the percentage that is\n"
-         "stored, the first digits of the hash, the name and the tags. A\n"
-         "folder is shown as one line with the total size of its files.\n"
-         "\n"
-         "In a pipe, the tab-separated fields are hash, size in bytes, stored\n"
-         "bytes, state and tags. Tags are joined by commas; a comma or\n"
-         "backslash within a tag is escaped with a backslash. The size of a\n"
-         "folder is that of its list of files. With --long, the fields are\n"
-         "hash, total size, number of files, state, \"file\" or \"folder\", "
-         "tags\n"
-         "and name, and a terminal also shows the nodes that have each item.\n"
+         "List the files and folders of the cluster, or those whose names\n"
+         "begin with PREFIX. A terminal shows the size in binary units (1 KiB\n"
+         "is 1024 bytes), the member that wrote each, its age and its name.\n"
+         "In a pipe, the tab-separated fields are hash, size in bytes, time,\n"
+         "writer, \"file\" or \"folder\", mode and name. --former adds the "
+         "time\n"
+         "at which the version ended. --quiet prints only the hashes.\n"
          "\n"
          "With FOLDER, such as photos or photos/2026, list its entries. In a\n"
          "pipe, the fields are kind, size, number of files, hash and name.\n"
+         "\n"
+         "--here lists what this node stores, including downloads and blobs\n"
+         "without a name. In a pipe, the fields are hash, size, stored bytes,\n"
+         "state and tags. Tags are joined by commas; a comma or backslash\n"
+         "within a tag is escaped with a backslash. The size of a folder is\n"
+         "that of its list of files. With --long, the fields are hash, total\n"
+         "size, number of files, state, \"file\" or \"folder\", tags and "
+         "name,\n"
+         "and a terminal also shows the nodes that have each item.\n"
          "\n"
          "With --why, each line is one hold: its kind, its name, and the\n"
          "command that releases it. A hold without a command ends by itself.",

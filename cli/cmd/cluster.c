@@ -252,7 +252,7 @@ static void note_files_open_to_members(struct cli *c)
 
     if (json_array_size(json_object_get(files, "items")) > 0)
         cli_note(c, "Every member can download all files of this node; `firn "
-                    "ls` lists them.");
+                    "ls --here` lists them.");
 }
 
 /* `name` may be NULL for any cluster. */

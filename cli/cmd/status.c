@@ -338,7 +338,7 @@ static void print_files(const json_t *total)
     files_format_count(api_u64(total, "items", 0), api_u64(total, "folders", 0),
                        count);
     human_size(api_u64(total, "bytes", 0), size);
-    printf("files      %s, %s\n", count, size);
+    printf("files      %s, %s on this node\n", count, size);
 }
 
 static void print_storage(const json_t *storage)

@@ -16,8 +16,8 @@
     "http.tls_key."
 #define DISK "Remove files with `firn rm`, or move data_dir to a larger disk."
 #define DAMAGE                                                                 \
-    "The disk may be failing: check the kernel log, then run `firn ls -q | "   \
-    "xargs firn verify`."
+    "The disk may be failing: check the kernel log, then run `firn ls "        \
+    "--here -q | xargs firn verify`."
 #define FILES                                                                  \
     "Raise the limit with LimitNOFILE= in the systemd unit, or with `ulimit "  \
     "-Hn`."
@@ -317,7 +317,7 @@ FINDING(QUOTA_LOW, "quota_low", SEVERITY_WARNING, "quota",
 FINDING(DATA_DAMAGED, "data_damaged", SEVERITY_ERROR, "data",
         "Stored data was found damaged",
         "The disk may be failing. Check the kernel log, and verify all files.",
-        .cli = DAMAGE, .command = "firn ls -q | xargs firn verify")
+        .cli = DAMAGE, .command = "firn ls --here -q | xargs firn verify")
 FINDING(DATA_REPAIRED, "data_repaired", SEVERITY_NOTICE, "data",
         "Data was damaged earlier", "Check the disk.", .cli = DAMAGE)
 FINDING(WRONG_DATA_RECEIVED, "wrong_data_received", SEVERITY_NOTICE, "data",

@@ -16,6 +16,11 @@
 
 cmd_fn cmd_ls;
 
+/* ---- here.c ---- */
+
+/* `firn ls --here`, with the options --long, --state and --tag. */
+cmd_fn here_list;
+
 /* Write what a tag of the node stands for, such as "rollout of web:stable". Returns false, and writes
  * nothing, for the tag of a user. */
 #define FILE_HOLD_SIZE 320
@@ -39,7 +44,12 @@ void files_format_count(uint64_t items, uint64_t folders,
 
 /* ---- folder.c ---- */
 
-/* `firn ls FOLDER`. `word` is a name, optionally followed by a path. */
+/* `firn ls FOLDER`. `path` is the name of a folder of the cluster, or a directory inside one. */
+ERR_RESULT enum err folder_list_in_cluster(struct cli *c, const char *path,
+                                           bool is_local, struct errmsg *em);
+
+/* The same for a folder that only this node knows. `word` is a hash or a name, optionally followed by a
+ * path. */
 ERR_RESULT enum err folder_list(struct cli *c, const char *word,
                                 struct errmsg *em);
 

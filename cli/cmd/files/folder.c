@@ -180,7 +180,7 @@ static enum err find_folder(struct cli *c, char *word, struct resolved *out,
         enum err e = strlen(word) > MANIFEST_PART_MAX || *word == '\0' ||
                              !utf8_is_text(word, strlen(word))
                          ? ERR_NOT_FOUND
-                         : resolve_source(c, word, out, em);
+                         : resolve_on_node(c, word, out, em);
         char *slash = strrchr(word, '/');
 
         *below = cut != NULL ? cut + 1 : "";
@@ -212,7 +212,7 @@ static enum err check_inner_folder(struct cli *c, const char *hash,
                : e;
 }
 
-/* `firn ls` also shows names that do not resolve: those that the node derives from the entries, and
+/* `firn ls --here` also shows names that do not resolve: those that the node derives from the entries, and
  * the folders in "disk.qcow2, photos" if that was downloaded, or stored by an older version. The
  * newest match is used. `*is_inside` is set if `name` is a folder inside the match. */
 static enum err search_folder(struct cli *c, const char *name,
@@ -244,14 +244,36 @@ static enum err search_folder(struct cli *c, const char *name,
     return e == ERR_OK ? ERR_NOT_FOUND : e;
 }
 
+static struct level start_level(struct cli *c, const char *hash)
+{
+    return (struct level){.c = c,
+                          .hash = hash,
+                          .is_table =
+                              term_is_tty(stdout) && !c->json && !c->quiet,
+                          .is_sized = true};
+}
+
+enum err folder_list_in_cluster(struct cli *c, const char *path, bool is_local,
+                                struct errmsg *em)
+{
+    struct level l = start_level(c, NULL);
+    path_auto_t p = {0};
+    enum err e;
+
+    path_file(&p, path);
+    path_query(&p, "format", "json");
+    path_query(&p, "local", is_local ? "true" : NULL);
+    e = pages_walk(c, &p, print_entry, &l, em);
+    if (e == ERR_OK && l.is_table)
+        print_sum(&l);
+    return e;
+}
+
 enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
 {
     char *name = strndup(word, resolve_name_len(word));
     struct resolved found;
-    struct level l = {.c = c,
-                      .hash = found.hash,
-                      .is_table = term_is_tty(stdout) && !c->json && !c->quiet,
-                      .is_sized = true};
+    struct level l = start_level(c, found.hash);
     const char *below = "";
     bool is_inside = false;
     enum err e =
@@ -262,7 +284,7 @@ enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
     if (e == ERR_OK)
         err_set(em, "%s", "");
     if (e == ERR_NOT_FOUND) {
-        err_set(em, "No file or folder \"%s\" on this node. See `firn ls`.",
+        err_set(em, "No file or folder \"%s\". See `firn ls`.",
                 *name != '\0' ? name : word);
     } else if (e == ERR_OK && !found.is_collection && *below != '\0') {
         err_set(em, "\"%s\" is a file, not a folder.", name);
