@@ -1372,32 +1372,10 @@ paths:
         One item for each file or folder, with its name and the total size of its files. The list
         omits the files inside folders, document values, and cached blobs without a name or tag,
         unless a client has downloaded them with `fetch=peers`.
-
-        An item is *current* if one of its names or tags resolves to it on this node, as the first
-        match of `resolve` does. An item without a file name, such as a collection of several files,
-        is also current if it is the newest one with its `name`, and no file name or tag equals that.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
         - {name: here, in: query, description: List what this node stores., schema: {type: boolean, default: false}}
-        - name: versions
-          in: query
-          description: |
-            Adds `current` to each item, and shows a current item under a name that resolves to it.
-            Identical files remain one item.
-
-            | Value | Items |
-            |---|---|
-            | `all` | all items |
-            | `current` | only the current items, so that each name appears once |
-            | `shadowed` | the newest file of each name whose tag is older and names other content; `name` is that tag. Cannot be combined with `q` |
-          schema: {type: string, enum: [all, current, shadowed]}
-        - name: name
-          in: query
-          description: |
-            Only the versions of this file name or tag, compared byte by byte. `name` and `current`
-            of each item then refer to it. Cannot be combined with `q` or `versions=shadowed`.
-          schema: {type: string, minLength: 1, maxLength: 255}
         - name: q
           in: query
           description: |
@@ -1438,11 +1416,6 @@ paths:
                   items: {type: array, items: {$ref: "#/components/schemas/File"}}
                   next: {$ref: "#/components/schemas/Next"}
                   total: {$ref: "#/components/schemas/FileTotal"}
-                  not_current:
-                    type: integer
-                    format: int64
-                    minimum: 0
-                    description: "With `total`, and `versions` or `name`: the number of matches that `versions=current` omits."
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
@@ -2072,9 +2045,8 @@ paths:
       description: |
         Redirects to `getBlob`, or to `getCollection` if the tag has the format `hash_seq`.
 
-        With `fetch=peers`, the name is a tag or a file name on any member, and means its newest
-        version, as in `resolve` with `newest=true`. A collection is downloaded before the
-        redirect. If it consists of one file and `format` is absent, the target is that file.
+        With `fetch=peers`, the name is that of a file or folder of the cluster. This node's tag counts
+        only if the name was never written or deleted. A folder is downloaded before the redirect.
         A node without a cluster finds only its own names.
       parameters:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
@@ -2083,7 +2055,7 @@ paths:
         - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
         - {name: format, in: query, description: Passed on to the target., schema: {type: string}}
         - {name: unsafe, in: query, description: Passed on to the target., schema: {type: string}}
-        - {name: owner, in: query, description: "As in `resolve`. Needs `fetch=peers`.", schema: {type: string}}
+        - {name: owner, in: query, description: "The name or id of a member, which must respond and must have written the file. Needs `fetch=peers`.", schema: {type: string}}
       responses:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -2104,7 +2076,7 @@ paths:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
         - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
-        - {name: owner, in: query, description: "As in `resolve`. Needs `fetch=peers`.", schema: {type: string}}
+        - {name: owner, in: query, description: "The name or id of a member, which must respond and must have written the file. Needs `fetch=peers`.", schema: {type: string}}
       responses:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -4962,18 +4934,11 @@ paths:
         digits. The response contains up to 20 blobs from the first level that matches. If
         nothing matches, the list is empty.
 
-        With `peers=true` and no local match, the node queries the other members of the
-        cluster for a tag or file name, for up to 2 seconds. The level is then `peer`, and each
-        match lists the `peers` that have the blob. For a full hash that is not on this node,
-        the node queries the members for its name and format; the level remains `hash`.
-        It also queries them for the format of a local blob without a name or tag that may be a hash
-        sequence, except with `newest=true`.
-        Members without a link are queried only if no linked member has a match.
-
-        With `newest=true`, the node queries all members even if it has a match. For a tag or
-        file name, the only match is then the content that was added last, and `newest`
-        describes that version. If there is no such content, as for a hash, the response is that
-        of `peers=true`.
+        With `peers=true` and a full hash that is not on this node, the node queries the other members
+        for the blob's name and format, for up to 2 seconds. The match then lists `peers` that have the
+        blob. The node also queries them for the format of a local blob without a name or tag that may
+        be a hash sequence. Members without a link are queried only if no linked member has a match.
+        Names are resolved only on this node; `/files` has those of the cluster.
 
         A node without a cluster queries no other node.
       parameters:
@@ -4984,16 +4949,8 @@ paths:
           example: disk.qcow2
         - name: peers
           in: query
-          description: Query the members of the cluster if nothing on this node matches.
+          description: Query the members of the cluster for a full hash.
           schema: {type: boolean, default: false}
-        - name: newest
-          in: query
-          description: Choose the newest version in the cluster. Implies `peers`.
-          schema: {type: boolean, default: false}
-        - name: owner
-          in: query
-          description: The name or id of a member. Only a tag or file name that this member has added matches. Implies `newest`.
-          schema: {type: string}
       responses:
         "200":
           description: The matches.
@@ -5005,11 +4962,10 @@ paths:
                 required: [what, level, matches]
                 properties:
                   what: {type: string}
-                  level: {type: [string, "null"], enum: [hash, tag, name, prefix, peer, null]}
+                  level: {type: [string, "null"], enum: [hash, tag, name, prefix, null]}
                   from_members: {type: boolean, description: "Present only for matches from other nodes, and always true."}
                   matches: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Match"}}
                   missing: {$ref: "#/components/schemas/Missing"}
-                  newest: {$ref: "#/components/schemas/NameVersion"}
               example:
                 what: disk.qcow2
                 level: name
@@ -7880,9 +7836,6 @@ components:
       headers:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}
         Location: {description: May be relative to the requested address., required: true, schema: {type: string}}
-        X-Firn-Name-State: {description: "For a tag with `fetch=peers`: the `state` of `NameVersion`.", schema: {type: string}}
-        X-Firn-Name-Age: {description: "For a tag with `fetch=peers`: the `age_s` of `NameVersion`.", schema: {type: string}}
-        X-Firn-Name-Replaces: {description: "For a tag with `fetch=peers`: the hash in `replaces` of `NameVersion`.", schema: {type: string}}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
     Limits:
       description: The current limits.
@@ -9564,7 +9517,6 @@ components:
         state: {$ref: "#/components/schemas/BlobState", description: A folder is complete if all of its files are.}
         cached: {type: boolean, description: The node evicts it when it needs space.}
         listed: {type: boolean, description: "It appears in `GET /api/v1/files?here=true`."}
-        current: {type: boolean, description: "Only in a list with `versions` or `name`. False for a replaced version, and for an item without a name."}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         added: {$ref: "#/components/schemas/Time"}
         content: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The blob with the bytes of a file; null for a folder.}
@@ -9902,32 +9854,6 @@ components:
         bytes: {$ref: "#/components/schemas/Bytes"}
         allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that took disk space."}
         items: {type: array, maxItems: 100, description: "The first deleted blobs, in their state before deletion.", items: {$ref: "#/components/schemas/Blob"}}
-    NameVersion:
-      type: object
-      required: [state, owner, added, age_s, others]
-      properties:
-        state:
-          type: string
-          enum: [current, incomplete, owner_offline, removed]
-          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `removed`: only copies are left, or the version in `newer` is lost."
-        owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
-        added: {description: "Without an owner, the time of a download, or the time at which a drained member added the version.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
-        age_s: {type: [integer, "null"], format: int64, minimum: 0, description: The seconds since `added`.}
-        others: {type: array, maxItems: 8, description: Nodes that have added other content under the name., items: {$ref: "#/components/schemas/NameOwner"}}
-        replaces:
-          type: object
-          description: The latest content that this node has added under the name. Present only if other content was chosen, and the request has no `owner`.
-          required: [owner, hash]
-          properties:
-            owner: {$ref: "#/components/schemas/NameOwner"}
-            hash: {$ref: "#/components/schemas/Hash"}
-        newer:
-          type: object
-          description: A newer version that this node has found before, and that its owner no longer offers but has not reported as removed, as after a restore.
-          required: [owner, hash]
-          properties:
-            owner: {$ref: "#/components/schemas/NameOwner"}
-            hash: {$ref: "#/components/schemas/Hash"}
     KeysCopy:
       type: object
       description: A node, and the revision that its consistent keys had before a recovery.

@@ -192,7 +192,6 @@ struct core_action {
                                          `file_name` */
     size_t len;
     struct slice file_name;
-    struct node_removal removal; /* FOUND */
 };
 
 /* The actions of one step, in order. The memory is reused by the next step. */

@@ -364,9 +364,7 @@ static enum err read_found(struct core *c, struct core_conn *conn,
     struct core_action *a;
     uint64_t request;
     size_t len;
-    struct node_removal removal = {0};
-    enum err e =
-        node_read_found_removal(f, &request, c->matches, &len, &removal);
+    enum err e = node_read_found(f, &request, c->matches, &len);
 
     if (e != ERR_OK)
         return e;
@@ -375,7 +373,6 @@ static enum err read_found(struct core *c, struct core_conn *conn,
         a->conn = conn->number;
         a->request = request;
         a->matches = c->matches;
-        a->removal = removal;
         a->len = len;
     }
     core_lookup_response(c, conn, request, len > 0);

@@ -51,8 +51,6 @@
 /* Matches that are confirmed at a time. A name can have a different meaning on each member. */
 #define CONFIRM_HASHES 3
 #define CONFIRM_NAMES 8
-/* Of the members that have only a copy under a name, LOOKUP_ALL dials this many. */
-#define CONFIRM_COPIES 3
 /* Of the members that have a part of a blob, a lookup dials this many. During a rollout, all have one. */
 #define CONFIRM_PARTS 8
 
@@ -92,7 +90,7 @@ struct core_lookup {
         link_ms; /* that median, as far as it is known; 0: no response yet */
     size_t links_to_time;         /* responses until it is known */
     uint64_t numbers[MAX_ROUNDS]; /* request numbers of the rounds */
-    unsigned rounds, copies;
+    unsigned rounds, parts;
     bool is_found, is_over;
     bool spares_leaves; /* the current round is for the full members only */
     struct topology *graph;
@@ -500,13 +498,6 @@ static void report_holder(struct core *c, const struct core_lookup *l,
     a->len = 1;
 }
 
-static bool should_confirm_copy(struct core_lookup *l)
-{
-    if (l->options.reach == LOOKUP_ALL)
-        return !l->is_found && l->copies++ < CONFIRM_COPIES;
-    return l->name_len > 0 || l->copies++ < CONFIRM_PARTS;
-}
-
 static void take_result(struct core *c, struct core_lookup *l,
                         const struct node_result *r, size_t slot)
 {
@@ -526,7 +517,7 @@ static void take_result(struct core *c, struct core_lookup *l,
         report_holder(c, l, r, slot);
     else if (r->have.state == NODE_HAVE_WHOLE)
         set_likely(t);
-    else if (r->is_withheld || should_confirm_copy(l))
+    else if (r->is_withheld || l->parts++ < CONFIRM_PARTS)
         t->state = TARGET_DIRECT;
 }
 

@@ -1,17 +1,14 @@
-/* Finds the members that have a blob with a given name.
+/* Finds the members that have a complete blob, by its hash or by a reserved tag. The first form reveals
+ * the blob's file name and format, and the second confirms a replica.
  *
- * The core sends queries only to members and accepts them only from members. A
- * complete blob is found by its hash, a tag or a file name, as in
- * store_resolve_seen(). */
+ * The core sends queries only to members and accepts them only from members. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
-#include "base/clock.h"
-#include "peers/newest.h"
 #include "peers/peers_int.h"
+#include "store/named/hold_kinds.h"
 #include "store/store.h"
-#include "store/versions.h"
 
 /* ---- outgoing queries ---------------------------------------------------*/
 
@@ -27,49 +24,27 @@ struct name_question {
     struct question question;
     struct finding *at;
     size_t len, cap;
-    uint64_t asked_ms; /* wall clock */
-    peers_offer_fn *offer;
-    peers_removal_fn *removal;
+    bool has_hash; /* the query is for `hash` */
+    struct hash hash;
     peers_matches_fn *done;
 };
 
-static void report_offer(const struct name_question *q, const struct finding *f)
+/* Other members can add only further holders, which a transfer finds by itself. */
+static bool is_conclusive(const struct name_question *q,
+                          const struct node_match *m)
 {
-    struct name_offer offer = {.node = f->peer,
-                               .place = f->place,
-                               .hash = f->match.hash,
-                               .is_sequence = f->match.is_sequence,
-                               .size = f->match.size,
-                               .version = f->match.version};
-
-    q->offer(&offer, q->question.arg);
-}
-
-static void report_removal(const struct name_question *q,
-                           const struct core_action *a)
-{
-    struct name_removal removal = {.node = a->id, .hash = a->removal.hash};
-
-    if (a->removal.added_ms != 0)
-        removal.added_ms =
-            newest_convert_time(a->removal.added_ms, a->removal.now_ms,
-                                q->asked_ms, clock_wall_ms());
-    q->removal(&removal, q->question.arg);
+    return q->has_hash && hash_equal(&m->hash, &q->hash) &&
+           (m->is_sequence || m->name.len > 0);
 }
 
 void find_heard(struct peers *p, const struct core_action *a)
 {
     struct name_question *q = (void *)question_answered(p, NODE_MSG_FIND, a);
 
-    if (q != NULL && q->removal != NULL && a->removal.is_reported)
-        report_removal(q, a);
     for (size_t i = 0; q != NULL && i < a->len; i++) {
         const struct node_match *m = &a->matches[i];
         struct finding *f;
 
-        /* Without the versions, an outdated alias would look like a rival. */
-        if (m->is_alias && q->offer == NULL)
-            continue;
         if (ARRAY_GROW(q->at, q->len, q->cap) != ERR_OK)
             return;
         f = &q->at[q->len++];
@@ -77,9 +52,8 @@ void find_heard(struct peers *p, const struct core_action *a)
         if (m->name.len > 0)
             memcpy(f->name, m->name.ptr, m->name.len);
         f->match.name = (struct slice){0};
-        if (m->version.origin != NAME_UNKNOWN)
-            f->match.version.added_ms = newest_convert_time(
-                m->version.added_ms, m->now_ms, q->asked_ms, clock_wall_ms());
+        if (is_conclusive(q, m))
+            question_end_soon(&q->question);
     }
 }
 
@@ -128,8 +102,6 @@ static void notify_matches(struct question *question, bool is_over)
 
     if (!is_over)
         return;
-    for (size_t i = 0; q->offer != NULL && i < q->len; i++)
-        report_offer(q, &q->at[i]);
     out = calloc(NODE_MATCHES_MAX, sizeof *out);
     for (size_t place = 0; out != NULL && place < NODE_MATCHES_MAX; place++)
         for (size_t i = 0; i < q->len; i++)
@@ -159,9 +131,7 @@ void peers_search_name(struct peers *p, const char *name,
     if (q != NULL) {
         q->question.type = NODE_MSG_FIND;
         q->question.notify = notify_matches;
-        q->asked_ms = clock_wall_ms();
-        q->offer = search->offer;
-        q->removal = search->removal;
+        q->has_hash = hash_parse(name, &q->hash) == ERR_OK;
         q->done = done;
         q->question.arg = arg;
     }
@@ -179,9 +149,8 @@ struct find_answer {
     struct peers *peers; /* NULL: cancelled */
     uint64_t conn, request;
     char name[NODE_FILE_NAME_MAX + 1];
-    struct node_match tagged; /* while the store checks its files */
+    struct node_match match; /* its name is in `file_name` */
     char file_name[NODE_FILE_NAME_MAX];
-    struct store_seen removed; /* all zero: none */
 };
 
 static bool may_see(const struct peers *p, const struct link *l,
@@ -191,76 +160,33 @@ static bool may_see(const struct peers *p, const struct link *l,
            p->cfg.may_see_blob(&l->id, h, p->cfg.may_arg) == ERR_OK;
 }
 
-static void send_answer(const struct find_answer *an,
-                        const struct node_match *matches, size_t len)
+static void send_answer(const struct find_answer *an, bool has_match)
 {
     struct peers *p = an->peers;
     struct link *l = link_find(p, an->conn);
-    struct node_match visible[NODE_MATCHES_MAX];
-    struct node_removal removal = {.is_reported = true,
-                                   .now_ms = clock_wall_ms()};
-    size_t count = 0;
     struct buf frame;
 
     if (l == NULL)
         return;
-    for (size_t i = 0; i < len; i++)
-        if (may_see(p, l, &matches[i].hash))
-            visible[count++] = matches[i];
-    if (an->removed.version.added_ms != 0 && may_see(p, l, &an->removed.hash)) {
-        removal.hash = an->removed.hash;
-        removal.added_ms = an->removed.version.added_ms;
-    }
+    has_match = has_match && may_see(p, l, &an->match.hash);
     buf_init(&frame, NODE_FRAME_MAX + 16);
     /* If memory runs out, the peer gets no response and may repeat its query. */
-    if (node_write_found_removal(&frame, an->request, visible, count,
-                                 &removal) == ERR_OK)
+    if (node_write_found(&frame, an->request, &an->match, has_match) == ERR_OK)
         link_send(l, frame.ptr, frame.len);
     buf_clear(&frame);
 }
 
-static bool has_name(const struct store_item *item, const char *name)
+bool find_is_offered(const char *word, enum store_level level)
 {
-    size_t len = strlen(name);
-
-    for (size_t i = 0; i < item->names_len; i++)
-        if (item->names[i].len == len &&
-            memcmp(item->names[i].ptr, name, len) == 0)
-            return true;
-    return false;
+    return level == STORE_LEVEL_HASH ||
+           (level == STORE_LEVEL_TAG &&
+            hold_kinds[hold_parse_tag(word, NULL)].is_reserved);
 }
 
-static size_t read_matches(const struct store_match *from, size_t from_len,
-                           const char *name, struct node_match *out)
-{
-    size_t len = 0;
-
-    for (size_t i = 0; i < from_len && len < NODE_MATCHES_MAX; i++) {
-        const struct store_item *item = &from[i].item;
-
-        if (!from[i].is_here || !item->complete)
-            continue;
-        out[len] = (struct node_match){.hash = item->hash,
-                                       .is_sequence = item->is_sequence,
-                                       .size = item->size,
-                                       .version = from[i].version,
-                                       .now_ms = clock_wall_ms()};
-        if (item->names_len > 0)
-            out[len].name = item->names[0];
-        /* The store appends the one match that lacks the name. */
-        out[len].is_alias = i + 1 == from_len &&
-                            from[i].version.origin == NAME_SEEN &&
-                            !has_name(item, name);
-        len++;
-    }
-    return len;
-}
-
-static void end_answer(struct find_answer *an, const struct node_match *matches,
-                       size_t len)
+static void end_answer(struct find_answer *an, bool has_match)
 {
     if (an->peers != NULL) {
-        send_answer(an, matches, len);
+        send_answer(an, has_match);
         list_remove(&an->node);
         an->peers->find.answers_len--;
     }
@@ -275,7 +201,7 @@ static void on_probed(enum err e, void *arg)
         e == ERR_OK && p != NULL &&
         (p->find.offers == NULL || p->find.offers(an->name, p->find.arg));
 
-    end_answer(an, &an->tagged, is_offered ? 1 : 0);
+    end_answer(an, is_offered);
 }
 
 static void on_resolved(enum err e, enum store_level level,
@@ -283,34 +209,26 @@ static void on_resolved(enum err e, enum store_level level,
                         void *arg)
 {
     struct find_answer *an = arg;
-    struct node_match out[NODE_MATCHES_MAX];
-    bool is_known = level == STORE_LEVEL_HASH || level == STORE_LEVEL_TAG ||
-                    level == STORE_LEVEL_NAME;
+    const struct store_item *item;
 
-    len =
-        e == ERR_OK && is_known ? read_matches(matches, len, an->name, out) : 0;
-    if (an->peers == NULL || len == 0 || level != STORE_LEVEL_TAG) {
-        end_answer(an, out, len);
+    if (an->peers == NULL || e != ERR_OK || len == 0 || !matches->is_here ||
+        !matches->item.complete || !find_is_offered(an->name, level)) {
+        end_answer(an, false);
         return;
     }
-    /* The member may delete its own copy because of this response. */
-    an->tagged = out[0];
-    if (out[0].name.len > 0)
-        an->tagged.name.ptr =
-            memcpy(an->file_name, out[0].name.ptr, out[0].name.len);
-    store_probe(an->peers->cfg.store, &an->tagged.hash, on_probed, an);
-}
-
-static void on_removed(const struct store_seen *removed, void *arg)
-{
-    struct find_answer *an = arg;
-
-    if (removed != NULL && removed->version.added_ms <= clock_wall_ms())
-        an->removed = *removed;
-    if (an->peers != NULL)
-        store_resolve_seen(an->peers->cfg.store, an->name, on_resolved, an);
+    item = &matches->item;
+    an->match = (struct node_match){.hash = item->hash,
+                                    .is_sequence = item->is_sequence,
+                                    .size = item->size};
+    if (item->names_len > 0)
+        an->match.name = (struct slice){
+            memcpy(an->file_name, item->names->ptr, item->names->len),
+            item->names->len};
+    /* The member may delete its own copy because of a response for a tag. */
+    if (level == STORE_LEVEL_TAG)
+        store_probe(an->peers->cfg.store, &item->hash, on_probed, an);
     else
-        end_answer(an, NULL, 0);
+        end_answer(an, true);
 }
 
 void peers_filter_tags(struct peers *p, peers_offers_fn *offers, void *arg)
@@ -334,7 +252,7 @@ void find_asked(struct peers *p, const struct core_action *a)
     p->find.answers_len++;
     if (a->file_name.len > 0)
         memcpy(an->name, a->file_name.ptr, a->file_name.len);
-    store_get_removed(p->cfg.store, an->name, on_removed, an);
+    store_resolve(p->cfg.store, an->name, on_resolved, an);
 }
 
 void find_close(struct peers *p)

@@ -19,7 +19,7 @@ enum lookup_reach {
      * LOOKUP_CACHE_MAX_MS after they were last asked for this blob. */
     LOOKUP_MEMBERS_CACHED,
     /* Every member, even if a link has the blob. The holders of a hash are reported without being
-     * dialled. For a name, all owners are dialled, but only a few holders of copies. */
+     * dialled. */
     LOOKUP_ALL
 };
 

@@ -5,7 +5,6 @@
 
 #include "peers/peers_int.h"
 #include "store/store.h"
-#include "store/versions.h"
 
 struct match {
     struct list node;    /* peers.matches; unlinked when cancelled */
@@ -56,19 +55,9 @@ static void on_resolved(enum err e, enum store_level level,
 {
     struct match *m = arg;
 
-    if (m->peers == NULL || e != ERR_OK || level == STORE_LEVEL_DIGITS)
-        len = 0;
-    for (size_t i = 0; i < len && m->have.state != NODE_HAVE_WHOLE; i++) {
-        enum name_origin origin = matches[i].version.origin;
-
-        if (matches[i].is_here && matches[i].item.complete)
-            add_item(m, &matches[i].item);
-        /* A copy is reported as partial, so that the origin dials the owners first. */
-        if (m->have.state == NODE_HAVE_WHOLE &&
-            !version_is_inherited(&matches[i].version) &&
-            (origin == NAME_COPY || origin == NAME_SEEN))
-            m->have = (struct node_have){.state = NODE_HAVE_PARTIAL, .held = 1};
-    }
+    if (m->peers != NULL && e == ERR_OK && len > 0 && matches->is_here &&
+        matches->item.complete && find_is_offered(m->name, level))
+        add_item(m, &matches->item);
     end_match(m);
 }
 
@@ -88,7 +77,7 @@ void match_start(struct peers *p, const struct core_action *a)
         return;
     }
     memcpy(m->name, a->file_name.ptr, a->file_name.len);
-    store_resolve_seen(p->cfg.store, m->name, on_resolved, m);
+    store_resolve(p->cfg.store, m->name, on_resolved, m);
 }
 
 void matches_notify(struct peers *p)

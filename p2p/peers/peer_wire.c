@@ -433,60 +433,7 @@ static bool take_match(struct cursor *c, struct node_match *out)
         !cursor_u8(c, &format) || format > 1 || !cursor_varint(c, &out->size))
         return false;
     out->is_sequence = format == 1;
-    out->is_alias = false;
     return take_file_name(c, &out->name);
-}
-
-static bool take_version(struct cursor *c, struct node_match *out)
-{
-    struct name_version *v = &out->version;
-    uint64_t origin;
-
-    if (!field_number(c, NAME_SEEN, &origin) || origin == NAME_UNKNOWN)
-        return false;
-    *v = (struct name_version){.origin = (enum name_origin)origin};
-    return field_number(c, INT64_MAX, &v->added_ms) &&
-           field_number(c, INT64_MAX, &out->now_ms) &&
-           (origin != NAME_SEEN || cursor_bytes(c, &v->owner, NODE_ID_LEN));
-}
-
-/* The versions are an extension, so a FOUND without valid ones is not malformed. */
-static bool take_versions(struct cursor *c, struct node_match *out, size_t len)
-{
-    bool is_valid = true;
-
-    for (size_t i = 0; i < len && is_valid; i++)
-        is_valid = take_version(c, &out[i]);
-    for (size_t i = 0; i < len && !is_valid; i++) {
-        out[i].version = (struct name_version){0};
-        out[i].now_ms = 0;
-    }
-    return is_valid;
-}
-
-/* The aliases are an extension too. They are appended to the `*len` matches, unless one is
- * invalid. */
-static bool take_aliases(struct cursor *c, struct node_match *out, size_t *len)
-{
-    uint64_t count;
-
-    if (!field_number(c, NODE_MATCHES_MAX - *len, &count))
-        return false;
-    for (struct node_match *m = out + *len; m < out + *len + count; m++) {
-        if (!take_match(c, m) || !take_version(c, m) ||
-            m->version.origin != NAME_SEEN)
-            return false;
-        m->is_alias = true;
-    }
-    *len += (size_t)count;
-    return true;
-}
-
-static bool take_removal(struct cursor *c, struct node_removal *out)
-{
-    return cursor_bytes(c, out->hash.b, sizeof out->hash.b) &&
-           field_number(c, INT64_MAX, &out->added_ms) &&
-           field_number(c, INT64_MAX, &out->now_ms);
 }
 
 enum err node_read_find(const struct node_frame *f, uint64_t *request,
@@ -505,14 +452,6 @@ enum err node_read_find(const struct node_frame *f, uint64_t *request,
 enum err node_read_found(const struct node_frame *f, uint64_t *request,
                          struct node_match *out, size_t *len)
 {
-    return node_read_found_removal(f, request, out, len,
-                                   &(struct node_removal){0});
-}
-
-enum err node_read_found_removal(const struct node_frame *f, uint64_t *request,
-                                 struct node_match *out, size_t *len,
-                                 struct node_removal *removal)
-{
     struct cursor c;
     uint64_t number, count;
 
@@ -525,9 +464,6 @@ enum err node_read_found_removal(const struct node_frame *f, uint64_t *request,
             return ERR_PROTO;
     *request = number;
     *len = (size_t)count;
-    removal->is_reported = take_versions(&c, out, *len) &&
-                           take_aliases(&c, out, len) &&
-                           take_removal(&c, removal);
     return ERR_OK;
 }
 
@@ -848,53 +784,17 @@ static void put_match(struct field_writer *f, const struct node_match *m)
     put_file_name(f, &m->name);
 }
 
-static void put_version(struct field_writer *f, const struct node_match *m)
-{
-    field_put_varint(f, m->version.origin);
-    field_put_varint(f, m->version.added_ms);
-    field_put_varint(f, m->now_ms);
-    if (m->version.origin == NAME_SEEN)
-        field_put_bytes(f, &m->version.owner, NODE_ID_LEN);
-}
-
 enum err node_write_found(struct buf *b, uint64_t request,
                           const struct node_match *m, size_t len)
 {
-    return node_write_found_removal(b, request, m, len,
-                                    &(struct node_removal){0});
-}
-
-enum err node_write_found_removal(struct buf *b, uint64_t request,
-                                  const struct node_match *m, size_t len,
-                                  const struct node_removal *removal)
-{
-    bool has_removal =
-        removal->is_reported && (len == 0 || m->version.origin != NAME_UNKNOWN);
     struct field_writer f;
-    size_t named = 0;
 
     assert(len <= NODE_MATCHES_MAX);
-    while (named < len && !m[named].is_alias)
-        named++;
     begin_frame(&f, b, NODE_MSG_FOUND);
     field_put_varint(&f, request);
-    field_put_varint(&f, named);
-    for (size_t i = 0; i < named; i++)
+    field_put_varint(&f, len);
+    for (size_t i = 0; i < len; i++)
         put_match(&f, &m[i]);
-    for (size_t i = 0; i < named && m->version.origin != NAME_UNKNOWN; i++)
-        put_version(&f, &m[i]);
-    if (named < len || has_removal)
-        field_put_varint(&f, len - named);
-    for (size_t i = named; i < len; i++) {
-        assert(m[i].is_alias && m[i].version.origin == NAME_SEEN);
-        put_match(&f, &m[i]);
-        put_version(&f, &m[i]);
-    }
-    if (has_removal) {
-        field_put_bytes(&f, removal->hash.b, sizeof removal->hash.b);
-        field_put_varint(&f, removal->added_ms);
-        field_put_varint(&f, removal->now_ms);
-    }
     return end_frame(&f);
 }
 

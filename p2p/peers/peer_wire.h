@@ -24,7 +24,6 @@
 #include "peers/peers_limits.h"
 #include "peers/record.h"
 #include "quic/framing.h"
-#include "store/name_version.h"
 
 #define NODE_ALPN "/firn/node/1"
 #define NODE_VERSION 1
@@ -42,7 +41,7 @@
     X(9, ANNOUNCE, "announce") /* new or deleted blobs of the sender */        \
     X(10, ERROR, "error")      /* about a frame of the receiver; no answer */  \
     X(11, MEMBER, "member")    /* proof that the sender knows the secret */    \
-    X(12, FIND, "find")        /* which blobs have this name? */               \
+    X(12, FIND, "find")        /* which blob has this tag? */                  \
     X(13, FOUND, "found")      /* the answer */                                \
     X(14, MEMBERS, "members")  /* records of members.h */                      \
     X(15, QUERY, "query")      /* HAVE_ASK or FIND, forwarded along a tree */  \
@@ -110,26 +109,12 @@ struct node_have {
     uint64_t held; /* bytes; NOT: 0, WHOLE: size */
 };
 
-/* A blob that has the name of a FIND, as a file name or as a tag. */
+/* A blob that has the hash or the reserved tag of a FIND. */
 struct node_match {
     struct hash hash;
     bool is_sequence;
     uint64_t size;     /* of the blob; of a sequence: of the list of hashes */
     struct slice name; /* the newest file name; empty: it has none */
-    /* Either all matches of a FOUND have a version, or none has. */
-    struct name_version version;
-    uint64_t now_ms; /* with a version: the sender's wall clock */
-    /* The node has the blob under the name only because a search has led it there, as with the tag
-     * of another node. Its origin is NAME_SEEN. Aliases follow all other matches. */
-    bool is_alias;
-};
-
-/* The newest version of a name that the sender of a FOUND has added and then removed. */
-struct node_removal {
-    bool is_reported; /* false: the sender has not searched for the name */
-    struct hash hash;
-    uint64_t added_ms; /* the sender's wall clock; 0: it has removed none */
-    uint64_t now_ms;
 };
 
 /* A node of the tree in a QUERY, laid out as in the frame. Its descendants follow it. */
@@ -259,11 +244,6 @@ ERR_RESULT enum err node_read_find(const struct node_frame *f,
 ERR_RESULT enum err node_read_found(const struct node_frame *f,
                                     uint64_t *request, struct node_match *out,
                                     size_t *len);
-/* Like node_read_found(), and also sets `*removal`. */
-ERR_RESULT enum err node_read_found_removal(const struct node_frame *f,
-                                            uint64_t *request,
-                                            struct node_match *out, size_t *len,
-                                            struct node_removal *removal);
 
 enum node_members_part {
     NODE_MEMBERS_MORE,   /* records; more frames follow */
@@ -311,11 +291,6 @@ ERR_RESULT enum err node_write_members(struct buf *b, const struct hash *sum,
                                        const struct buf *records);
 ERR_RESULT enum err node_write_found(struct buf *b, uint64_t request,
                                      const struct node_match *m, size_t len);
-/* The removal is omitted if the matches have no versions. */
-ERR_RESULT enum err
-node_write_found_removal(struct buf *b, uint64_t request,
-                         const struct node_match *m, size_t len,
-                         const struct node_removal *removal);
 ERR_RESULT enum err node_write_query(struct buf *b, const struct node_query *q);
 ERR_RESULT enum err node_write_report(struct buf *b, uint64_t request,
                                       bool is_last, const struct node_result *r,

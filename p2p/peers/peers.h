@@ -207,17 +207,9 @@ void peers_reach(struct peers *p, const struct node_id *id);
  * less than LOOKUP_ALL, it also receives the members that were not asked. It may be NULL. */
 typedef void peers_missing_fn(const struct lookup_missing *at, size_t len,
                               void *arg);
-/* For a name: runs for each match of each peer, before `done` and with the same argument. */
-struct name_offer;
-typedef void peers_offer_fn(const struct name_offer *offer, void *arg);
-/* For a name: runs for each peer that reports removals, as soon as it responds. */
-struct name_removal;
-typedef void peers_removal_fn(const struct name_removal *removal, void *arg);
 struct peers_search {
     struct lookup_options options;
     peers_missing_fn *missing;
-    peers_offer_fn *offer;     /* may be NULL */
-    peers_removal_fn *removal; /* may be NULL */
 };
 
 /* Ask every connected Firn peer which of these blobs it has. To a question about one, a
@@ -237,9 +229,10 @@ struct peers_question {
 };
 void peers_ask_holders(struct peers *p, const struct peers_question *question);
 
-/* Ask the connected members of the cluster which blobs they call so, by a tag or
- * a file name. `done` runs once, from the loop, never inside the call, unless
- * memory is short: when every member has answered or is gone, or at the timeout.
+/* Query the connected members of the cluster for the blob with this reserved tag, or with this hash in
+ * hex. `done` runs once, from the loop, never inside the call, unless memory is short: when every member
+ * has responded or is offline, or at the timeout. A query for a hash also ends when a member has reported
+ * the blob with a file name, or as a collection.
  * Matches of one hash are merged. The first match of each peer comes before the
  * second one of any, so no peer can displace the others.
  *

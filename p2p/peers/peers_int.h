@@ -33,6 +33,7 @@
 #include "crypto/id.h"
 #include "peers/membership/member_sync.h"
 #include "peers/peers.h"
+#include "store/store.h"
 
 struct conn;
 struct conn_end;
@@ -409,6 +410,8 @@ void questions_sent(struct peers *p, const struct link *l, const uint8_t *frame,
 /* CORE_DO_LOOKED. */
 void questions_looked(struct peers *p, const struct core_action *a);
 void questions_link_gone(struct peers *p, uint64_t conn);
+/* End the query without the outstanding responses. */
+void question_end_soon(struct question *q);
 /* Pass on new answers, and end the questions that are over. */
 void questions_notify(struct peers *p);
 /* End all questions with the answers so far. */
@@ -435,6 +438,8 @@ void find_asked(struct peers *p, const struct core_action *a);
 void find_heard(struct peers *p, const struct core_action *a);
 /* Peers get no more answers. */
 void find_close(struct peers *p);
+/* Does a member learn of a blob that store_resolve() has found for this word? */
+bool find_is_offered(const char *word, enum store_level level);
 
 /* ---- match.c ------------------------------------------------------------*/
 

@@ -26,6 +26,13 @@ static void on_timer(struct timer *t, void *arg)
     end_question(q);
 }
 
+/* The core may be in a step, so the timer ends the lookup. */
+void question_end_soon(struct question *q)
+{
+    if (!q->is_over)
+        timer_start(q->timer, 0);
+}
+
 static void end_if_complete(struct question *q)
 {
     if (q->is_sent && q->asked_len == 0 && !q->has_lookup)

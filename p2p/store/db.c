@@ -177,6 +177,27 @@ static void keep_log(struct db *db)
     (void)sqlite3_file_control(db->sql, "main", SQLITE_FCNTL_PERSIST_WAL, &on);
 }
 
+/* base_name(name, file_name): what a download of the file is called; NULL if no file can have that name. */
+static void sql_base_name(sqlite3_context *c, int n, sqlite3_value **v)
+{
+    sqlite3_value *source = sqlite3_value_bytes(v[1]) > 0 ? v[1] : v[0];
+    const char *name = sqlite3_value_blob(source);
+    size_t len = (size_t)sqlite3_value_bytes(source), begin = len;
+
+    while (begin > 0 && name[begin - 1] != '/')
+        begin--;
+    if (begin < len && store_name_is_valid(name + begin, len - begin))
+        sqlite3_result_blob(c, name + begin, (int)(len - begin),
+                            SQLITE_TRANSIENT);
+}
+
+static int define_functions(sqlite3 *sql)
+{
+    return sqlite3_create_function(sql, "base_name", 2,
+                                   SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
+                                   sql_base_name, NULL, NULL);
+}
+
 static enum err open_file(struct db *db, const char *dir, struct errmsg *em)
 {
     char path[4096];
@@ -222,6 +243,7 @@ enum err db_open_reader(const char *file, sqlite3 **out)
         sqlite3_open_v2(file, out, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX,
                         NULL) == SQLITE_OK &&
         sqlite3_busy_timeout(*out, DB_PATIENCE_MS) == SQLITE_OK &&
+        define_functions(*out) == SQLITE_OK &&
         sqlite3_exec(*out, "PRAGMA query_only = 1", NULL, NULL, NULL) ==
             SQLITE_OK;
 
@@ -237,6 +259,8 @@ enum err db_open(struct db *db, const char *dir, struct room *room,
     e = db_vfs_init(&db->vfs, room);
     if (e == ERR_OK)
         e = open_file(db, dir, em);
+    if (e == ERR_OK)
+        e = db_err(db, define_functions(db->sql));
     if (e == ERR_OK)
         e = schema_prepare(db, em);
     if (e == ERR_OK)

@@ -37,6 +37,13 @@ struct store;
     "SELECT hash, size, state, held, added_ms, holes FROM blobs "              \
     "INDEXED BY " index " WHERE hash > ?1 AND owner <> 1 "
 
+/* The file names that the rows of files give to a blob, the newest first. The limit bounds the cost for
+ * content that thousands of files share. base_name() is defined in db.c. */
+#define DB_NAMES_OF_FILES(hash)                                                \
+    "SELECT base FROM (SELECT base_name(name, file_name) AS base, version "    \
+    "FROM file_rows WHERE hash = " hash " LIMIT 64) WHERE base NOT NULL "      \
+    "ORDER BY version DESC, base"
+
 /* X(NAME, text): the statement DB_NAME. All are prepared when the database is
  * opened. The tables are in schema.c. A pair (author, key) is a place, see
  * doc_int.h. */
@@ -159,28 +166,34 @@ struct store;
                      "VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE "              \
                      "SET added_ms = ?3 WHERE added_ms < 0")                   \
     X(NAME_OTHERS, "SELECT EXISTS (SELECT 1 FROM names WHERE hash = ?1 "       \
-                   "AND name <> ?2) FROM names WHERE hash = ?1 AND name = ?2") \
+                   "AND name <> ?2), EXISTS (SELECT 1 FROM names "             \
+                   "WHERE hash = ?1 AND name = ?2)")                           \
+    X(NAME_DELETE, "DELETE FROM names WHERE hash = ?1 AND name = ?2")          \
     X(NAME_BACKDATE, "UPDATE names SET added_ms = max(?2 - 1, 0) "             \
                      "WHERE name = ?1 AND added_ms >= ?2")                     \
     X(NAME_BACKDATED, "SELECT hash FROM names WHERE name = ?1 "                \
                       "AND added_ms = max(?2 - 1, 0)")                         \
     X(NAME_TIME, "SELECT added_ms FROM names WHERE hash = ?1 AND name = ?2")   \
-    X(SEEN_SET, "REPLACE INTO meta SELECT ?1, ?2 "                             \
-                "EXCEPT SELECT name, value FROM meta WHERE name = ?1")         \
-    X(SEEN_TRIM, "DELETE FROM meta WHERE name IN (SELECT name FROM meta "      \
-                 "WHERE name > ?1 AND name < 'seen;' ORDER BY name LIMIT 4) "  \
-                 "AND substr(value, 74) < ?2 "                                 \
-                 "AND NOT EXISTS (SELECT 1 FROM blobs "                        \
-                 "WHERE hash = substr(meta.value, 1, 32))")                    \
+    X(REQUEST_SET, "REPLACE INTO meta SELECT ?1, ?2 "                          \
+                   "EXCEPT SELECT name, value FROM meta WHERE name = ?1")      \
+    X(REQUEST_TRIM,                                                            \
+      "DELETE FROM meta WHERE name IN (SELECT name FROM meta "                 \
+      "WHERE name > ?1 AND name < 'seen:0' ORDER BY name LIMIT 4) "            \
+      "AND substr(value, 74) < ?2 "                                            \
+      "AND NOT EXISTS (SELECT 1 FROM blobs "                                   \
+      "WHERE hash = substr(meta.value, 1, 32))")                               \
     X(NAME_TRIM, "DELETE FROM names WHERE hash = ?1 AND name IN "              \
                  "(SELECT name FROM names WHERE hash = ?1 AND added_ms < 0 "   \
                  "ORDER BY added_ms DESC, name LIMIT -1 OFFSET ?2)")           \
     X(NAME_FIND, "SELECT hash FROM names WHERE name = ?1 "                     \
                  "ORDER BY added_ms DESC, hash LIMIT ?2")                      \
-    X(NAME_LIST, "SELECT name FROM names WHERE hash = ?1 "                     \
-                 "ORDER BY added_ms DESC, name LIMIT ?2")                      \
-    X(NAME_LIST_OWN,                                                           \
-      "SELECT name FROM names WHERE hash = ?1 AND added_ms >= 0")              \
+    X(NAME_LIST,                                                               \
+      "SELECT * FROM (SELECT name FROM names WHERE hash = ?1 AND "             \
+      "added_ms >= 0 ORDER BY added_ms DESC, name LIMIT ?2) UNION ALL "        \
+      "SELECT * FROM (" DB_NAMES_OF_FILES(                                     \
+          "?1") ") UNION ALL "                                                 \
+                "SELECT * FROM (SELECT name FROM names WHERE hash = ?1 AND "   \
+                "added_ms < 0 ORDER BY added_ms DESC, name LIMIT ?2)")         \
     X(SUMMARY_SET,                                                             \
       "REPLACE INTO summaries SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, "             \
       "?8, ?9 FROM blobs WHERE hash = ?1 "                                     \

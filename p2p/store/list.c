@@ -14,7 +14,6 @@
 #include "store/named/automatic.h"
 #include "store/pack/pack_rows.h"
 #include "store/store_int.h"
-#include "store/versions.h"
 #include "store/views/changes.h"
 
 #define PAGE_MAX 1000
@@ -177,23 +176,12 @@ static bool is_kept(enum row_owner owner)
     return owner == ROW_ASKED || owner == ROW_HELD;
 }
 
-static enum err note_release(struct db *db, const struct hash *h,
-                             const struct row *old, enum row_owner owner)
-{
-    return old != NULL && is_kept(old->owner) && !is_kept(owner)
-               ? version_remove_names(db, h)
-               : ERR_OK;
-}
-
 enum err row_put(struct db *db, const struct hash *h, const struct row *old,
                  const struct row *new)
 {
-    enum err e = note_release(db, h, old, new->owner);
-    sqlite3_stmt *st;
+    sqlite3_stmt *st = db_stmt(db, old != NULL ? DB_ROW_PUT : DB_ROW_ADD);
+    enum err e;
 
-    if (e != ERR_OK)
-        return e;
-    st = db_stmt(db, old != NULL ? DB_ROW_PUT : DB_ROW_ADD);
     db_bind_hash(st, 1, h);
     db_bind_u64(st, 2, new->size);
     sqlite3_bind_int(st, 3, new->is_proven);
@@ -221,13 +209,10 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
 enum err row_set_owner(struct db *db, const struct hash *h,
                        const struct row *old, enum row_owner owner)
 {
-    enum err e = note_release(db, h, old, owner);
+    sqlite3_stmt *st = db_stmt(db, DB_ROW_OWN);
     struct row new = *old;
-    sqlite3_stmt *st;
+    enum err e;
 
-    if (e != ERR_OK)
-        return e;
-    st = db_stmt(db, DB_ROW_OWN);
     new.owner = owner;
     db_bind_hash(st, 1, h);
     sqlite3_bind_int(st, 2, owner);
@@ -303,13 +288,10 @@ enum err row_use(struct db *db, const struct hash *h, uint64_t used_ms,
 
 enum err row_delete(struct db *db, const struct hash *h, const struct row *old)
 {
-    enum err e = is_kept(old->owner) ? version_remove_names(db, h) : ERR_OK;
     int64_t changes = sqlite3_total_changes64(db->sql);
-    sqlite3_stmt *st;
+    sqlite3_stmt *st = db_stmt(db, DB_ROW_DELETE);
+    enum err e;
 
-    if (e != ERR_OK)
-        return e;
-    st = db_stmt(db, DB_ROW_DELETE);
     db_bind_hash(st, 1, h);
     e = db_done(db, st);
     /* Triggers have also deleted the names and the summary, if there were any. */

@@ -167,13 +167,22 @@ ERR_RESULT enum err tag_rows_of(struct db *db, const struct hash *h,
  * blob's names, and to the names that it keeps from downloads. */
 #define NAMES_PER_BLOB 64
 
+/* Subtracted from names.added_ms of a name that came with a download. The result is negative, so such
+ * names sort after the node's own. */
+#define NAME_COPY_OFFSET (INT64_C(1) << 62)
+
 /* Add a name of this node's own, or renew its time. The blob becomes the newest one with that
  * name, even if the clock was set back. */
 ERR_RESULT enum err name_row_add(struct db *db, const struct hash *h,
                                  const struct slice *name, uint64_t now_ms);
 
-/* The newest NAMES_PER_BLOB names of a blob, newest first, as one allocation; NULL and 0 when there
- * are none. The blob may have more, so the list does not show that it lacks a name. */
+/* Delete one name of a blob, if the blob has it. */
+ERR_RESULT enum err name_row_delete(struct db *db, const struct hash *h,
+                                    const char *name);
+
+/* Up to NAMES_PER_BLOB names of a blob, as one allocation; NULL and 0 when there are none. The node's
+ * own names come first, then the last segments of the files whose rows hold the blob, then the names of
+ * downloads; each group has the newest first. The list does not show that the blob lacks a name. */
 ERR_RESULT enum err name_rows_of(struct db *db, const struct hash *h,
                                  struct slice **out, size_t *len);
 

@@ -14,7 +14,6 @@
 #include "store/blob_int.h"
 #include "store/list.h"
 #include "store/store_int.h"
-#include "store/versions.h"
 #include "store/views/changes.h"
 
 #define DIGITS_MIN 8 /* of a hash */
@@ -85,6 +84,24 @@ enum err name_row_add(struct db *db, const struct hash *h,
                        : e;
 }
 
+enum err name_row_delete(struct db *db, const struct hash *h, const char *name)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_NAME_DELETE);
+
+    db_bind_hash(st, 1, h);
+    sqlite3_bind_blob(st, 2, name, (int)strlen(name), SQLITE_STATIC);
+    changes_note_label(db, h);
+    return db_done(db, st);
+}
+
+static bool is_listed(const struct slice *names, size_t len, struct slice name)
+{
+    for (size_t i = 0; i < len; i++)
+        if (slice_equal(names[i], name))
+            return true;
+    return false;
+}
+
 enum err name_rows_of(struct db *db, const struct hash *h, struct slice **out,
                       size_t *len)
 {
@@ -112,6 +129,8 @@ enum err name_rows_of(struct db *db, const struct hash *h, struct slice **out,
             return names == NULL ? ERR_NOMEM : ERR_CORRUPT;
         }
         memcpy(at, sqlite3_column_blob(st, 0), n);
+        if (is_listed(names, *len, (struct slice){at, n}))
+            continue;
         names[(*len)++] = (struct slice){at, n};
         at += n;
     }
@@ -136,12 +155,9 @@ static enum err include_name(struct db *db, struct store_item *item,
     enum err e;
 
     assert(len <= STORE_NAME_MAX);
-    if (item->names_len < NAMES_PER_BLOB)
+    if (item->names_len < NAMES_PER_BLOB ||
+        is_listed(item->names, item->names_len, slice_of_string(name)))
         return ERR_OK;
-    for (size_t i = 0; i < item->names_len; i++)
-        if (item->names[i].len == len &&
-            memcmp(item->names[i].ptr, name, len) == 0)
-            return ERR_OK;
     st = db_stmt(db, DB_NAME_TIME);
     db_bind_hash(st, 1, &item->hash);
     sqlite3_bind_blob(st, 2, name, (int)len, SQLITE_STATIC);
@@ -278,9 +294,6 @@ size_t name_fold(const void *name, size_t len, uint8_t *out)
 struct resolve_request {
     struct store *store;
     char text[STORE_NAME_MAX + 1];
-    bool adds_seen;
-    bool has_hash; /* the caller has already resolved the text to `hash` */
-    struct hash hash;
     store_resolved_fn *done;
     void *arg;
     struct store_match *matches; /* STORE_MATCHES_MAX; NULL: not begun */
@@ -333,7 +346,7 @@ static enum err find_tag(struct resolve_request *r, struct db *db)
         return e == ERR_NOT_FOUND ? ERR_OK : e;
     e = add_match(r, db, &tag.hash, STORE_LEVEL_TAG);
     r->matches[0].item.is_sequence |= tag.is_sequence;
-    return e == ERR_OK ? version_of_tag(db, r->text, r->matches) : e;
+    return e;
 }
 
 /* Add the blobs whose hashes a statement gives. */
@@ -356,46 +369,13 @@ static enum err add_matches(struct resolve_request *r, struct db *db,
     return e;
 }
 
-static enum err apply_seen(struct resolve_request *r, struct db *db)
-{
-    struct store_match *m = r->matches;
-    struct store_seen seen;
-    struct row row;
-    enum err e = version_get_seen(db, r->text, &seen);
-
-    if (e == ERR_OK)
-        e = row_get(db, &seen.hash, &row);
-    if (e != ERR_OK)
-        return e == ERR_NOT_FOUND ? ERR_OK : e;
-    while (m < r->matches + r->len && !hash_equal(&m->item.hash, &seen.hash))
-        m++;
-    if (m == r->matches + r->len) {
-        if (!r->adds_seen || r->len == STORE_MATCHES_MAX)
-            return ERR_OK;
-        e = add_match(r, db, &seen.hash, STORE_LEVEL_NAME);
-        m->item.is_sequence |= seen.is_sequence;
-    }
-    if (m->version.origin != NAME_OWN)
-        m->version = seen.version;
-    return e;
-}
-
 static enum err find_name(struct resolve_request *r, struct db *db)
 {
     sqlite3_stmt *st = db_stmt(db, DB_NAME_FIND);
-    enum err e;
 
     sqlite3_bind_blob(st, 1, r->text, (int)strlen(r->text), SQLITE_STATIC);
     sqlite3_bind_int(st, 2, STORE_MATCHES_MAX);
-    e = add_matches(r, db, st, STORE_LEVEL_NAME);
-    for (size_t i = 0; i < r->len && e == ERR_OK; i++)
-        e = version_of_name(db, r->text, &r->matches[i]);
-    /* With a slash, the text could name a row of store_set_latest(). */
-    if (e == ERR_OK && strchr(r->text, '/') == NULL)
-        e = apply_seen(r, db);
-    for (size_t i = 0; i < r->len && e == ERR_OK; i++)
-        e = version_apply_inherited(db, r->text, &r->matches[i]);
-    return e;
+    return add_matches(r, db, st, STORE_LEVEL_NAME);
 }
 
 /* The smallest and the largest hash that begin with the digits. */
@@ -430,13 +410,14 @@ static enum err find_digits(struct resolve_request *r, struct db *db)
 static enum err resolve_text(struct db *db, void *arg)
 {
     struct resolve_request *r = arg;
+    struct hash hash;
     enum err e;
 
     r->matches = calloc(STORE_MATCHES_MAX, sizeof *r->matches);
     if (r->matches == NULL)
         return ERR_NOMEM;
-    if (r->has_hash || hash_parse(r->text, &r->hash) == ERR_OK)
-        return add_match(r, db, &r->hash, STORE_LEVEL_HASH);
+    if (hash_parse(r->text, &hash) == ERR_OK)
+        return add_match(r, db, &hash, STORE_LEVEL_HASH);
     e = find_tag(r, db);
     if (e == ERR_OK && r->len == 0)
         e = find_name(r, db);
@@ -445,38 +426,13 @@ static enum err resolve_text(struct db *db, void *arg)
     return e;
 }
 
-static void start_resolve(struct resolve_request *r, const char *what)
-{
-    /* No name is longer, so nothing would fit. */
-    if (strlen(what) < sizeof r->text)
-        memcpy(r->text, what, strlen(what));
-    store_step_copy(r->store, STORE_READ, resolve_text, answer_resolve, r,
-                    sizeof *r);
-}
-
 void store_resolve(struct store *s, const char *what, store_resolved_fn *done,
                    void *arg)
 {
     struct resolve_request r = {.store = s, .done = done, .arg = arg};
 
-    start_resolve(&r, what);
-}
-
-void store_resolve_seen(struct store *s, const char *what,
-                        store_resolved_fn *done, void *arg)
-{
-    struct resolve_request r = {
-        .store = s, .adds_seen = true, .done = done, .arg = arg};
-
-    start_resolve(&r, what);
-}
-
-void store_resolve_version(struct store *s, const char *name,
-                           const struct hash *h, store_resolved_fn *done,
-                           void *arg)
-{
-    struct resolve_request r = {
-        .store = s, .has_hash = true, .hash = *h, .done = done, .arg = arg};
-
-    start_resolve(&r, name);
+    /* No name is longer, so nothing would fit. */
+    if (strlen(what) < sizeof r.text)
+        memcpy(r.text, what, strlen(what));
+    store_step_copy(s, STORE_READ, resolve_text, answer_resolve, &r, sizeof r);
 }

@@ -23,7 +23,6 @@
 #include "store/named/superseded.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
-#include "store/versions.h"
 #include "store/views/changes.h"
 
 enum remove_kind {
@@ -260,6 +259,8 @@ static enum err find_name(struct db *db, const struct hash *h, const char *name,
     sqlite3_bind_blob(st, 2, name, (int)strlen(name), SQLITE_STATIC);
     e = db_find(db, st);
     *has_others = e == ERR_OK && sqlite3_column_int(st, 0) != 0;
+    if (e == ERR_OK && sqlite3_column_int(st, 1) == 0)
+        e = ERR_NOT_FOUND;
     sqlite3_reset(st);
     return e;
 }
@@ -284,8 +285,7 @@ static enum err delete_last_name(struct remove_op *op, struct db *db,
         e = hand_over(op, db, &row, ROW_CACHED);
     else
         return delete_row(op, db, &row);
-    return e == ERR_OK ? version_delete_name(db, &op->hash, op->naming->name)
-                       : e;
+    return e == ERR_OK ? name_row_delete(db, &op->hash, op->naming->name) : e;
 }
 
 static enum err delete_name(struct job *j, struct db *db)
@@ -310,8 +310,7 @@ static enum err delete_name(struct job *j, struct db *db)
     op->stays = true;
     if (!op->force)
         e = delete_tags(op, db); /* only to refuse a tagged blob */
-    return e == ERR_OK ? version_delete_name(db, &op->hash, op->naming->name)
-                       : e;
+    return e == ERR_OK ? name_row_delete(db, &op->hash, op->naming->name) : e;
 }
 
 /* A future `used_ms` means that the blob has also been uploaded as a cached file. */

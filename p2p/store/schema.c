@@ -375,10 +375,12 @@ static void add_optional_indexes(struct db *db)
         /* Otherwise each item in a list of collections reads all tags. */
         "CREATE INDEX IF NOT EXISTS tags_of_sequences "
         "ON tags (hash, sequence) WHERE sequence",
-        /* Otherwise each search for a delta base reads the notes of all cached files. */
-        "CREATE INDEX IF NOT EXISTS meta_seen_by_hash "
-        "ON meta (substr(value, 1, 32)) WHERE " NAMED_IS_SEEN,
-        /* Otherwise that search reads all blobs to find the large ones. */
+        /* Otherwise each search for a delta base reads the whole list of files. */
+        "CREATE INDEX IF NOT EXISTS file_entries_by_hash "
+        "ON file_entries (hash)",
+        /* No query uses this index of 0.9.0. */
+        "DROP INDEX IF EXISTS meta_seen_by_hash",
+        /* Otherwise the search for a delta base reads all blobs to find the large ones. */
         "CREATE INDEX IF NOT EXISTS blobs_large "
         "ON blobs (size) WHERE " NAMED_IS_LARGE,
     };

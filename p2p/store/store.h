@@ -29,8 +29,8 @@
 #include "base/err.h"
 #include "base/list.h"
 #include "crypto/hash.h"
+#include "crypto/id.h"
 #include "store/blob.h"
-#include "store/name_version.h"
 
 struct db;
 struct loop;
@@ -275,7 +275,7 @@ struct store_item {
     size_t tags_len;
     char **tags; /* sorted */
     size_t names_len;
-    struct slice *names; /* file names, newest first */
+    struct slice *names; /* file names; see name_rows_of() in list.h */
     bool is_sequence; /* it has children, or a tag that names a hash sequence */
 };
 
@@ -297,21 +297,6 @@ struct store_totals {
     uint64_t folders; /* among the items */
     uint64_t files;   /* including those in folders */
     uint64_t bytes;
-    uint64_t
-        not_current; /* with `versions`: the items that STORE_CURRENT omits */
-};
-
-/* A file is current if one of its names or tags resolves to it on this node. A file without a file name
- * is also current if it is the newest one with its description, and no name or tag equals that. */
-enum store_versions {
-    STORE_ALL_VERSIONS,
-    STORE_CURRENT,
-    STORE_SHADOWED /* the newest file of each name whose tag is older and names other content */
-};
-
-struct store_version {
-    char name[STORE_NAME_MAX + 1]; /* "": the file is current under no name */
-    bool is_current;               /* `name` resolves to the file */
 };
 
 struct store_search {
@@ -320,13 +305,6 @@ struct store_search {
     bool is_named;
     /* With `is_named`: receives the sums of all matches. Borrowed until `done`; may be NULL. */
     struct store_totals *totals;
-    /* With `is_named`: receives the version of each item. It has `limit` elements, and is borrowed until
-     * `done`. If it is NULL, the next two fields are ignored. */
-    struct store_version *versions;
-    enum store_versions which;
-    /* Only the versions of this name or tag, compared byte by byte; "" or NULL: all; copied. At most one
-     * of `name`, `text` and STORE_SHADOWED may be given. */
-    const char *name;
     const char *text; /* part of a file name or tag in any case, or the first
                          digits of the hash; "" or NULL: all; copied */
     enum store_sort sort; /* blobs without a name come last */
@@ -375,7 +353,6 @@ enum store_level {
 struct store_match {
     struct store_item item;
     bool is_here; /* false: `item` has nothing but the hash, and is_sequence */
-    struct name_version version; /* only at the levels TAG and NAME */
 };
 
 /* [loop] Matches are borrowed for the call. No match is no error. */
@@ -384,22 +361,6 @@ typedef void store_resolved_fn(enum err e, enum store_level level,
                                void *arg);
 void store_resolve(struct store *s, const char *what, store_resolved_fn *done,
                    void *arg);
-
-/* The latest version of a name that another node owns. */
-struct store_seen {
-    struct hash hash;
-    bool is_sequence;
-    struct name_version version; /* NAME_SEEN */
-};
-
-/* [loop] Save it in the background, in place of the previous one. The blob need not be local. */
-void store_set_seen(struct store *s, const char *name,
-                    const struct store_seen *seen);
-
-/* [loop] Like store_resolve(), but a local blob that was seen under the name matches even if it
- * does not have that file name. */
-void store_resolve_seen(struct store *s, const char *what,
-                        store_resolved_fn *done, void *arg);
 
 /* [loop] One blob's row, tags included; len is 1 or e is ERR_NOT_FOUND. */
 void store_stat(struct store *s, const struct hash *h, store_list_fn *done,
@@ -417,7 +378,7 @@ void store_look_up(struct store *s, const struct hash *hashes, size_t len,
                    struct store_presence *out, store_done_fn *done, void *arg);
 
 /* [loop] With `force` its tags are deleted too.
- *   ERR_CONFLICT  it has a tag, or a document or a collection needs it, and not `force`
+ *   ERR_CONFLICT  it has a tag, or a file, a document or a collection needs it, and not `force`
  *   ERR_BUSY      it is partial, and has a user
  *   ERR_NOT_FOUND */
 void store_delete(struct store *s, const struct hash *h, bool force,
@@ -469,7 +430,7 @@ typedef void store_usage_fn(enum err e, const struct store_usage *u, void *arg);
 void store_get_usage(struct store *s, store_usage_fn *done, void *arg);
 
 /* [loop] Delete all by-products that are not in use; with `is_untagged` also all other
- * blobs that no tag, no document and no tagged collection needs. Files of collections
+ * blobs that no tag, no file, no document and no tagged collection needs. Files of collections
  * follow after the answer. */
 #define STORE_PRUNED_ITEMS 100
 #define STORE_SYSTEM_DOCS 2
@@ -530,12 +491,13 @@ typedef void store_tag_fn(enum err e, const struct store_tag *tags, size_t len,
  * store_tag_set() and store_tag_delete() may be NULL. */
 void store_tag_set(struct store *s, const struct store_tag *tag,
                    store_done_fn *done, void *arg);
-/* Like store_tag_set(), or like store_tag_delete() of tag->name if `is_delete`, but only if
- * `test` accepts the present tag, which is NULL if there is none. `test` runs on the thread of
- * the database, in the transaction of the change. ERR_MISMATCH: `test` returned false. */
+/* Like store_tag_set(), store_tag_hold(), or store_tag_delete() of tag->name, but only if `test` accepts
+ * the present tag, which is NULL if there is none. `test` runs on the thread of the database, in the
+ * transaction of the change. ERR_MISMATCH: `test` returned false. */
+enum store_tag_change { STORE_TAG_SET, STORE_TAG_HOLD, STORE_TAG_DELETE };
 typedef bool store_tag_test_fn(const struct store_tag *present, void *arg);
 void store_tag_change_if(struct store *s, const struct store_tag *tag,
-                         bool is_delete, store_tag_test_fn *test,
+                         enum store_tag_change change, store_tag_test_fn *test,
                          store_done_fn *done, void *arg);
 /* Like store_tag_set(), but a cached blob is kept only until the tag is removed. Waits until the blob
  * and the children of a sequence are durable, so a copy may count after ERR_OK.

@@ -1,5 +1,6 @@
 /* Tags: names that people give to blobs. A name is stored byte by byte as it was
  * given. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,10 +11,10 @@
 #include "store/list.h"
 #include "store/named/inventory.h"
 #include "store/store_int.h"
-#include "store/versions.h"
 #include "store/views/changes.h"
 
 #define PAGE_MAX 1000
+#define TIME_KEY_SIZE (sizeof "tagged:" + STORE_TAG_MAX)
 
 /* ---- names ----------------------------------------------------------------*/
 
@@ -67,6 +68,14 @@ void tag_copy_name(char to[static STORE_TAG_MAX + 1], const char *from)
 
 /* ---- rows -----------------------------------------------------------------*/
 
+/* The row of the table meta that says when the tag was set. A drain compares these times. */
+static const char *make_time_key(const char *name,
+                                 char out[static TIME_KEY_SIZE])
+{
+    snprintf(out, TIME_KEY_SIZE, "tagged:%s", name);
+    return out;
+}
+
 enum err tag_row_get(struct db *db, const char *name, struct store_tag *out)
 {
     sqlite3_stmt *st = db_stmt(db, DB_TAG_GET);
@@ -88,6 +97,8 @@ enum err tag_row_get(struct db *db, const char *name, struct store_tag *out)
 
 static enum err put_tag(struct db *db, const struct store_tag *tag)
 {
+    uint64_t set_ms = tag->set_ms != 0 ? tag->set_ms : clock_wall_ms();
+    char key[TIME_KEY_SIZE];
     sqlite3_stmt *st;
     struct store_tag old;
     enum err found = tag_row_get(db, tag->name, &old), e;
@@ -104,8 +115,7 @@ static enum err put_tag(struct db *db, const struct store_tag *tag)
     sqlite3_bind_int(st, 3, tag->is_sequence);
     e = db_done(db, st);
     if (e == ERR_OK)
-        e = version_set_tag(db, tag->name,
-                            tag->set_ms != 0 ? tag->set_ms : clock_wall_ms());
+        e = db_meta_set(db, make_time_key(tag->name, key), (int64_t)set_ms);
     if (e == ERR_OK && found == ERR_NOT_FOUND)
         db->tally.tags++;
     if (e == ERR_OK && found == ERR_OK && !hash_equal(&old.hash, &tag->hash))
@@ -137,6 +147,7 @@ enum err tag_row_hold(struct db *db, const struct store_tag *tag)
 enum err tag_row_delete(struct db *db, const char *name, struct store_tag *out,
                         bool *is_cached)
 {
+    char key[TIME_KEY_SIZE];
     sqlite3_stmt *st;
     enum err e = tag_row_get(db, name, out);
 
@@ -146,8 +157,11 @@ enum err tag_row_delete(struct db *db, const char *name, struct store_tag *out,
     st = db_stmt(db, DB_TAG_DELETE);
     db_bind_text(st, 1, name);
     e = db_done(db, st);
-    if (e == ERR_OK)
-        e = version_delete_tag(db, out);
+    if (e != ERR_OK)
+        return e;
+    st = db_stmt(db, DB_META_DELETE);
+    db_bind_text(st, 1, make_time_key(name, key));
+    e = db_done(db, st);
     if (e != ERR_OK)
         return e;
     db->tally.tags--;
@@ -298,41 +312,47 @@ void store_tag_set(struct store *s, const struct store_tag *tag,
 static enum err hold_tag(struct db *db, enum err content, void *arg)
 {
     struct tag_request *r = arg;
+    enum err e;
 
     r->had_old = tag_row_get(db, r->tag.name, &r->old) == ERR_OK;
     if (r->had_old && !r->may_move && !hash_equal(&r->old.hash, &r->tag.hash))
         return ERR_MISMATCH;
-    return content == ERR_OK ? tag_row_hold(db, &r->tag) : content;
+    if (r->test != NULL && !r->test(r->had_old ? &r->old : NULL, r->arg))
+        return ERR_MISMATCH;
+    e = content == ERR_OK ? tag_row_hold(db, &r->tag) : content;
+    r->is_cached = e == ERR_OK && r->had_old && tag_left_cached(db, &r->old);
+    return e;
 }
 
-static void start_hold(struct store *s, const struct store_tag *tag,
-                       bool may_move, store_done_fn *done, void *arg)
+static void start_hold(struct tag_request *r, const struct store_tag *tag)
 {
-    struct tag_request r = {
-        .store = s, .may_move = may_move, .done = done, .arg = arg};
-
     if (!tag_is_valid(tag->name)) {
-        store_step_copy(s, STORE_READ, refuse_request, answer_set, &r,
-                        sizeof r);
+        store_step_copy(r->store, STORE_READ, refuse_request, answer_set, r,
+                        sizeof *r);
         return;
     }
-    tag_copy_name(r.tag.name, tag->name);
-    r.tag.hash = tag->hash;
-    r.tag.is_sequence = tag->is_sequence;
-    store_step_durable(s, &tag->hash, tag->is_sequence, hold_tag, answer_set,
-                       &r, sizeof r);
+    tag_copy_name(r->tag.name, tag->name);
+    r->tag.hash = tag->hash;
+    r->tag.is_sequence = tag->is_sequence;
+    store_step_durable(r->store, &tag->hash, tag->is_sequence, hold_tag,
+                       answer_set, r, sizeof *r);
 }
 
 void store_tag_hold(struct store *s, const struct store_tag *tag,
                     store_done_fn *done, void *arg)
 {
-    start_hold(s, tag, true, done, arg);
+    struct tag_request r = {
+        .store = s, .may_move = true, .done = done, .arg = arg};
+
+    start_hold(&r, tag);
 }
 
 void store_take_hold(struct store *s, const struct store_tag *tag,
                      store_done_fn *done, void *arg)
 {
-    start_hold(s, tag, false, done, arg);
+    struct tag_request r = {.store = s, .done = done, .arg = arg};
+
+    start_hold(&r, tag);
 }
 
 static enum err delete_tag(struct db *db, void *arg)
@@ -375,19 +395,23 @@ static enum err change_tag_if(struct db *db, void *arg)
 }
 
 void store_tag_change_if(struct store *s, const struct store_tag *tag,
-                         bool is_delete, store_tag_test_fn *test,
+                         enum store_tag_change change, store_tag_test_fn *test,
                          store_done_fn *done, void *arg)
 {
     struct tag_request r = {.store = s,
                             .test = test,
-                            .is_delete = is_delete,
+                            .is_delete = change == STORE_TAG_DELETE,
+                            .may_move = true,
                             .done = done,
                             .arg = arg};
 
     r.tag.hash = tag->hash;
     r.tag.is_sequence = tag->is_sequence;
-    start_request(&r, tag->name, STORE_WRITE, change_tag_if,
-                  is_delete ? answer_delete : answer_set);
+    if (change == STORE_TAG_HOLD)
+        start_hold(&r, tag);
+    else
+        start_request(&r, tag->name, STORE_WRITE, change_tag_if,
+                      r.is_delete ? answer_delete : answer_set);
 }
 
 static enum err get_tag(struct db *db, void *arg)

@@ -718,7 +718,6 @@ static void add_common_headers(struct call *c)
                  "X-Firn-Author, Tus-Resumable, Tus-Version, Tus-Extension, "
                  "Tus-Max-Size, Upload-Length, Upload-Offset, Upload-Metadata, "
                  "Upload-Expires, X-Firn-Service-Node, "
-                 "X-Firn-Name-State, X-Firn-Name-Age, X-Firn-Name-Replaces, "
                  "X-Firn-Stale, X-Firn-Status");
 }
 

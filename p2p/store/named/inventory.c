@@ -12,7 +12,6 @@
 #include "store/named/named_sql.h"
 #include "store/scan.h"
 #include "store/store_int.h"
-#include "store/versions.h"
 #include "store/views/changes.h"
 
 #define PAGE_BLOBS "256"
@@ -598,9 +597,6 @@ static enum err take_name(struct db *db, const struct store_reason *r)
     is_present = e == ERR_OK && sqlite3_column_int64(st, 0) >= ms;
     sqlite3_reset(st);
     if (is_present || (e != ERR_OK && e != ERR_NOT_FOUND))
-        return e;
-    if (r->kind == REASON_NAME &&
-        (e = version_inherit(db, r->name, &r->hash, r->set_ms)) != ERR_OK)
         return e;
     st = db_stmt(db, DB_NAME_ADD);
     db_bind_hash(st, 1, &r->hash);

@@ -2,6 +2,8 @@
  * its row of the table summaries, or NULL. Only the store includes this header. */
 #pragma once
 
+#include "store/db.h"
+
 #define NAMED_JOIN " LEFT JOIN summaries f ON f.hash = b.hash "
 
 #define NAMED_HAS_CHILDREN                                                     \
@@ -17,19 +19,24 @@
     "WHERE name >= 'seen:/' || lower(hex(b.hash)) || ':' "                     \
     "AND name < 'seen:/' || lower(hex(b.hash)) || ';')"
 
-/* Is this row of the table meta the latest version that was seen under a file name? This is the
- * condition of the index meta_seen_by_hash, so its text must not change. */
-#define NAMED_IS_SEEN "substr(name, 1, 5) = 'seen:' AND instr(name, '/') = 0"
-
-/* Can this blob be a delta base? This is likewise the condition of the index blobs_large. */
+/* Can this blob be a delta base? This is the condition of the index blobs_large, so its text must not
+ * change. */
 #define NAMED_IS_LARGE "size > 262144"
 
 #define NAMED_REQUESTED_NAME                                                   \
     "iif(b.owner = 3, nullif(" NAMED_REQUEST ", ''), NULL)"
 
+/* The order is that of name_rows_of(). */
+/* clang-format off */
+#define NAMED_FILE_NAME                                                        \
+    "coalesce((SELECT name FROM names WHERE hash = b.hash AND added_ms >= 0 "  \
+    "ORDER BY added_ms DESC, name LIMIT 1), (" DB_NAMES_OF_FILES("b.hash")     \
+    "), (SELECT name FROM names WHERE hash = b.hash "                          \
+    "ORDER BY added_ms DESC, name LIMIT 1))"
+/* clang-format on */
+
 #define NAMED_NAME                                                             \
-    "coalesce((SELECT name FROM names WHERE hash = b.hash "                    \
-    "ORDER BY added_ms DESC, name LIMIT 1), f.name, " NAMED_REQUESTED_NAME ")"
+    "coalesce(" NAMED_FILE_NAME ", f.name, " NAMED_REQUESTED_NAME ")"
 
 /* When the row `tag` of the table tags was set. A tag from an older release has no time, and counts from
  * the arrival of its blob. */

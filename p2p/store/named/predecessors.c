@@ -17,12 +17,19 @@ _Static_assert(PREDECESSOR_MIN_BYTES == 262144, "see NAMED_IS_LARGE");
 /* The parameters of both queries: ?1 hash, ?2 name, ?3 tag, ?4 PREDECESSOR_MIN_BYTES. */
 #define NAMESAKES                                                              \
     "own(name) AS (SELECT ?2 UNION SELECT name FROM names WHERE hash = ?1 "    \
-    "UNION SELECT CAST(substr(name, 6) AS BLOB) FROM meta "                    \
-    "WHERE " NAMED_IS_SEEN " AND substr(value, 1, 32) = ?1), "                 \
+    "UNION SELECT CAST(substr(name, 72) AS BLOB) FROM meta "                   \
+    "WHERE name > 'seen:/' || lower(hex(?1)) || ':' "                          \
+    "AND name < 'seen:/' || lower(hex(?1)) || ';' "                            \
+    "UNION SELECT * FROM (SELECT name FROM file_entries WHERE hash = ?1 "      \
+    "LIMIT 16) UNION SELECT * FROM (SELECT base_name(name, file_name) "        \
+    "FROM file_entries WHERE hash = ?1 LIMIT 16)), "                           \
+    "listed(name) AS (SELECT name FROM own UNION SELECT CAST(?3 AS BLOB)), "   \
     "namesakes(hash) AS (SELECT hash FROM names WHERE name IN own "            \
-    "UNION SELECT hash FROM tags WHERE name = ?3) "
+    "UNION SELECT hash FROM tags WHERE name = ?3 "                             \
+    "UNION SELECT hash FROM file_rows WHERE name IN listed "                   \
+    "UNION SELECT hash FROM file_former WHERE name IN listed) "
 
-/* `firn send` names a collection of two children instead of the file. ?5 is the new file. */
+/* A collection of two children stands for its only file. ?5 is the new file. */
 #define OLDER_BLOB                                                             \
     "WITH " NAMESAKES ", files(hash) AS (SELECT hash FROM namesakes "          \
     "UNION SELECT child FROM namesakes n CROSS JOIN blobs p "                  \
@@ -109,7 +116,7 @@ static enum err query_older(struct older_op *op, sqlite3 *sql,
     return rc == SQLITE_ROW || rc == SQLITE_DONE ? e : ERR_IO;
 }
 
-/* On the store thread, so that it follows the writes of a name search that has just ended. */
+/* On the store thread, so that it follows the note of a request that has just been made. */
 static enum err query_blob(struct job *j, struct db *db)
 {
     return query_older(to_older(j), db->sql, OLDER_BLOB);

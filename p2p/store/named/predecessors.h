@@ -14,12 +14,13 @@
 #define PREDECESSORS_MAX 4
 #define SUCCESSOR_VERSIONS_MAX 10
 
-/* The new version. Its names are `name`, its file names in the store, and the names under which
- * other members offer it (store_set_seen()). The struct and its content are copied. */
+/* The new version. Its names are `name`, its file names in the store, the names under which it was
+ * requested (requests.h), and those that it has in the list of files. The older versions of these
+ * names in that list count too. The struct and its content are copied. */
 struct store_successor {
     struct hash hash;
     const char *name;            /* may be NULL */
-    const char *tag;             /* that it will get; may be NULL */
+    const char *tag;             /* or file that it will be; may be NULL */
     const struct hash *children; /* of a collection */
     size_t children_len;
     /* The other versions of a collection. If the store has one of them, the search considers no other

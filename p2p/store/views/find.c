@@ -3,9 +3,7 @@
  *     loop: copy the request -> the hashes of the page -> store thread: their rows -> loop: respond
  *
  * The hashes are a range of a view. A search for text must read every name instead, so it runs the
- * query that defines the view as a scan. Only the views know which versions are current, so a search
- * for versions passes all hashes from its scan to them. */
-#include <assert.h>
+ * query that defines the view as a scan. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,9 +11,9 @@
 #include "base/buf.h"
 #include "base/hex.h"
 #include "base/minmax.h"
+#include "store/file_list/file_entry.h"
 #include "store/scan.h"
 #include "store/store_int.h"
-#include "store/views/current_sql.h"
 #include "store/views/views.h"
 
 #define PAGE_MAX 1000
@@ -27,9 +25,6 @@ struct find_op {
     struct store_search q;
     uint8_t text[NAME_FOLDED_MAX(TEXT_MAX)]; /* in lower case */
     size_t text_len;
-    char name[STORE_NAME_MAX + 1];
-    struct buf
-        scanned; /* of struct hash: the matches of `text`, with `versions` */
     bool has_after;
     uint8_t after_key[KEY_MAX];
     size_t after_key_len;
@@ -53,11 +48,13 @@ static struct find_op *to_find(struct job *j)
 static void sql_fits(sqlite3_context *c, int n, sqlite3_value **v)
 {
     const struct find_op *op = sqlite3_user_data(c);
-    uint8_t name[KEY_MAX];
+    uint8_t name[NAME_FOLDED_MAX(FILE_NAME_MAX)];
     size_t len = (size_t)sqlite3_value_bytes(v[0]);
 
-    if (len > STORE_NAME_MAX)
+    if (len == 0 || len > FILE_NAME_MAX) {
+        sqlite3_result_int(c, 0);
         return;
+    }
     len = name_fold(sqlite3_value_blob(v[0]), len, name);
     sqlite3_result_int(c, memmem(name, len, op->text, op->text_len) != NULL);
 }
@@ -89,7 +86,9 @@ static const char *const sort_keys[] = {
 #define FITS                                                                   \
     "starts(b.hash) OR EXISTS (SELECT 1 FROM names n "                         \
     "WHERE n.hash = b.hash AND fits(n.name)) OR EXISTS (SELECT 1 "             \
-    "FROM tags t WHERE t.hash = b.hash AND fits(t.name))"
+    "FROM tags t WHERE t.hash = b.hash AND fits(t.name)) OR EXISTS "           \
+    "(SELECT 1 FROM file_rows r WHERE r.hash = b.hash AND "                    \
+    "(fits(r.name) OR fits(r.file_name)))"
 
 /* A folder also matches by the names of its top-level entries. */
 /* clang-format off */
@@ -121,13 +120,6 @@ static void append_range(sqlite3_str *query, const struct find_op *op,
         sqlite3_str_appendf(query, " AND (%s, hash) %s (?1, ?2)", key, after);
 }
 
-/* Does the request read only some rows of a list? */
-static bool is_filtered(const struct find_op *op)
-{
-    return op->text_len > 0 || op->name[0] != '\0' ||
-           op->q.which == STORE_SHADOWED;
-}
-
 /* The result is NULL if memory runs out; release it with sqlite3_free(). */
 static char *write_query(const struct find_op *op, const char *from)
 {
@@ -135,7 +127,7 @@ static char *write_query(const struct find_op *op, const char *from)
     sqlite3_str *query = sqlite3_str_new(NULL);
 
     /* A view is sorted within each state. */
-    if (!is_filtered(op) && op->q.state == STORE_ANY) {
+    if (op->text_len == 0 && op->q.state == STORE_ANY) {
         append_range(query, op, from, STORE_PARTIAL);
         sqlite3_str_appendall(query, " UNION ALL ");
         append_range(query, op, from, STORE_COMPLETE);
@@ -227,128 +219,20 @@ static enum err read_page(struct find_op *op, sqlite3 *sql, const char *from)
     return e;
 }
 
-/* ---- versions --------------------------------------------------------------*/
-
-/* clang-format off */
-#define MATCHING_ROWS(list, condition)                                         \
-    "FROM (SELECT l.* FROM matches m CROSS JOIN " list " l "                   \
-    "ON l.complete IN (0, 1) AND l.hash = m.hash WHERE " condition ")"
-
-/* matches.name and matches.is_current are NULL unless the match is a version of one name. */
-static const char all_matches[] = MATCHING_ROWS("file_list", "1");
-static const char current_matches[] =
-    MATCHING_ROWS("current_list", "m.is_current IS NOT 0");
-
-static const char match_hash_sql[] = "INSERT INTO matches (hash) VALUES (?1)";
-static const char match_name_sql[] =
-    "INSERT OR IGNORE INTO matches SELECT hash, name, "
-    "hash = " CURRENT_VERSION("?1") " FROM claims WHERE name = ?1";
-static const char match_shadowed_sql[] =
-    "INSERT OR IGNORE INTO matches SELECT hash, name, 0 FROM shadowed";
-
-static const char version_sql[] =
-    "SELECT ifnull(m.name, " CURRENT_NAME("?1") "), m.is_current IS NOT 0 "
-    "FROM (SELECT 1) LEFT JOIN matches m ON m.hash = ?1";
-/* clang-format on */
-
-static enum err fill_matches(const struct find_op *op, struct db *db)
-{
-    const char *query = op->text_len > 0      ? match_hash_sql
-                        : op->name[0] != '\0' ? match_name_sql
-                                              : match_shadowed_sql;
-    sqlite3_stmt *st = NULL;
-    enum err e = ERR_OK;
-
-    if (sqlite3_prepare_v2(db->sql, query, -1, &st, NULL) != SQLITE_OK)
-        return ERR_IO;
-    if (op->name[0] != '\0')
-        sqlite3_bind_blob(st, 1, op->name, (int)strlen(op->name),
-                          SQLITE_STATIC);
-    if (op->text_len == 0)
-        e = db_done(db, st);
-    for (size_t at = 0; e == ERR_OK && at < op->scanned.len; at += HASH_SIZE) {
-        db_bind_hash(st, 1, (const struct hash *)(op->scanned.ptr + at));
-        e = db_done(db, st);
-    }
-    sqlite3_finalize(st);
-    return e;
-}
-
-static void read_version(sqlite3_stmt *st, struct store_version *out)
-{
-    const void *name = sqlite3_column_blob(st, 0);
-    size_t len = (size_t)sqlite3_column_bytes(st, 0);
-
-    *out = (struct store_version){.is_current = name != NULL &&
-                                                sqlite3_column_int(st, 1) != 0};
-    if (name != NULL && len < sizeof out->name)
-        memcpy(out->name, name, len);
-}
-
-static enum err read_versions(const struct find_op *op, struct db *db)
-{
-    sqlite3_stmt *st = NULL;
-    enum err e = ERR_OK;
-
-    if (sqlite3_prepare_v2(db->sql, version_sql, -1, &st, NULL) != SQLITE_OK)
-        return ERR_IO;
-    for (size_t i = 0; e == ERR_OK && i < op->len; i++) {
-        db_bind_hash(st, 1, &op->items[i].hash);
-        e = db_find(db, st);
-        if (e == ERR_OK)
-            read_version(st, &op->q.versions[i]);
-        sqlite3_reset(st);
-    }
-    sqlite3_finalize(st);
-    return e;
-}
-
-static void set_totals(const struct store_search *q,
-                       const struct list_totals *all,
-                       const struct list_totals *current)
-{
-    if (q->totals == NULL)
-        return;
-    *q->totals =
-        lists_get_totals(q->which == STORE_CURRENT ? current : all, q->state);
-    if (q->versions != NULL)
-        q->totals->not_current = lists_get_totals(all, q->state).items -
-                                 lists_get_totals(current, q->state).items;
-}
-
 /* ---- reading the views -----------------------------------------------------*/
-
-static enum err read_matches(struct find_op *op, struct view_data *v)
-{
-    struct list_totals all = {0}, current = {0};
-    enum err e = fill_matches(op, &v->db);
-
-    if (e == ERR_OK)
-        e = read_page(op, v->db.sql,
-                      op->q.which == STORE_CURRENT ? current_matches
-                                                   : all_matches);
-    if (e == ERR_OK)
-        e = lists_sum(v->db.sql, all_matches, 1, &all);
-    if (e == ERR_OK)
-        e = lists_sum(v->db.sql, current_matches, 1, &current);
-    if (e == ERR_OK)
-        set_totals(&op->q, &all, &current);
-    return e;
-}
 
 static enum err read_list(struct find_op *op, struct view_data *v)
 {
     const struct store_search *q = &op->q;
-    const char *table = !q->is_named                ? "blob_list"
-                        : q->which == STORE_CURRENT ? "current_list"
-                                                    : "file_list";
+    const char *table = q->is_named ? "file_list" : "blob_list";
     char from[32];
     enum err e = ERR_OK;
 
     snprintf(from, sizeof from, "FROM %s", table);
     if (q->sort != STORE_BY_HASH)
         e = lists_sort(v, table, sort_keys[q->sort]);
-    set_totals(q, &v->totals, &v->current_totals);
+    if (q->totals != NULL)
+        *q->totals = lists_get_totals(&v->totals, q->state);
     return e == ERR_OK ? read_page(op, v->db.sql, from) : e;
 }
 
@@ -361,35 +245,18 @@ static unsigned choose_views(const struct store_search *q)
 {
     if (!q->is_named)
         return VIEW_BLOBS;
-    return VIEW_FILES | (depends_on_damage(q) ? VIEW_USAGE : 0) |
-           (q->versions != NULL ? VIEW_CURRENT : 0);
+    return VIEW_FILES | (depends_on_damage(q) ? VIEW_USAGE : 0);
 }
 
 static enum err read_view(struct job *j, struct view_data *v)
 {
     struct find_op *op = to_find(j);
-    const struct store_search *q = &op->q;
-    enum err e = depends_on_damage(q) ? lists_update_damage(v) : ERR_OK;
+    enum err e = depends_on_damage(&op->q) ? lists_update_damage(v) : ERR_OK;
 
-    if (e == ERR_OK)
-        e = is_filtered(op) ? read_matches(op, v) : read_list(op, v);
-    if (e == ERR_OK && q->versions != NULL)
-        e = read_versions(op, &v->db);
-    if (e == ERR_OK && is_filtered(op))
-        e = db_err(&v->db, sqlite3_exec(v->db.sql, "DELETE FROM matches", NULL,
-                                        NULL, NULL));
-    return e;
+    return e == ERR_OK ? read_list(op, v) : e;
 }
 
 /* ---- scanning the tables ---------------------------------------------------*/
-
-static enum err keep_hash(sqlite3_stmt *st, void *arg)
-{
-    struct hash h;
-    enum err e = db_column_hash(st, 0, &h);
-
-    return e == ERR_OK ? buf_add(arg, &h, sizeof h) : e;
-}
 
 static enum err search_tables(struct job *j)
 {
@@ -405,10 +272,6 @@ static enum err search_tables(struct job *j)
         e = scan_define(sql, "fits", sql_fits, op);
     if (e == ERR_OK)
         e = scan_define(sql, "starts", sql_starts, op);
-    if (e == ERR_OK && op->q.versions != NULL)
-        return scan_close(j, sql,
-                          scan_rows(sql, "SELECT hash " MATCHING_FILES, false,
-                                    keep_hash, &op->scanned));
     if (e == ERR_OK)
         e = read_page(op, sql, from);
     if (e == ERR_OK && op->q.totals != NULL) {
@@ -452,7 +315,6 @@ static void answer_search(struct job *j)
         op->done(e, NULL, 0, NULL, op->arg);
     }
     items_free(op->items, op->len);
-    buf_clear(&op->scanned);
     job_end(j);
     free(op);
 }
@@ -468,33 +330,6 @@ static void on_hashes(struct job *j)
     answer_search(j);
 }
 
-static void on_scanned(struct job *j)
-{
-    struct find_op *op = to_find(j);
-
-    if (j->err == ERR_OK && op->q.versions != NULL)
-        views_read(&op->view, choose_views(&op->q), read_view, on_hashes);
-    else
-        on_hashes(j);
-}
-
-static bool copy_versions(struct find_op *op, const struct store_search *q)
-{
-    size_t len = q->name != NULL ? strlen(q->name) : 0;
-
-    if (q->versions == NULL) {
-        op->q.which = STORE_ALL_VERSIONS;
-        return true;
-    }
-    assert(q->is_named);
-    assert((len > 0) + (op->text_len > 0) + (q->which == STORE_SHADOWED) <= 1);
-    if (len >= sizeof op->name)
-        return false;
-    if (len > 0)
-        memcpy(op->name, q->name, len);
-    return true;
-}
-
 static bool copy_question(struct find_op *op, const struct store_search *q)
 {
     size_t len = q->text != NULL ? strlen(q->text) : 0;
@@ -504,8 +339,7 @@ static bool copy_question(struct find_op *op, const struct store_search *q)
         q->sort > STORE_BY_ADDED || q->state > STORE_PARTIAL)
         return false;
     op->text_len = name_fold(q->text, len, op->text);
-    return copy_versions(op, q) &&
-           (q->cursor == NULL || read_cursor(op, q->cursor));
+    return q->cursor == NULL || read_cursor(op, q->cursor);
 }
 
 void store_find(struct store *s, const struct store_search *q,
@@ -521,7 +355,6 @@ void store_find(struct store *s, const struct store_search *q,
     j = &op->view.job;
     job_init(j, s);
     j->is_cancelled = q->is_cancelled;
-    buf_init(&op->scanned, SIZE_MAX);
     op->done = done;
     op->arg = arg;
     if (atomic_load(&s->is_closing))
@@ -531,7 +364,7 @@ void store_find(struct store *s, const struct store_search *q,
     if (j->err != ERR_OK)
         job_later(j, answer_search);
     else if (op->text_len > 0)
-        job_scan(j, search_tables, on_scanned);
+        job_scan(j, search_tables, on_hashes);
     else
         views_read(&op->view, choose_views(q), read_view, on_hashes);
 }

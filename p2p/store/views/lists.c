@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "store/scan.h"
-#include "store/views/current_sql.h"
 
 /* The state comes first in every index, so that a page of one state is a range, and a page of both
  * merges two ranges. */
@@ -24,25 +23,20 @@
     LIST_OF_FILES("b.state > 0 AND (f.hash IS NULL OR "                        \
                   "(f.complete AND f.hash NOT IN damaged))")
 
-/* A table follows the tables from which it is derived. */
 static const struct list_table {
     enum view_set view;
     const char *name, *columns, *is_changed;
     const char *all_rows, *changed_rows;
-    const char *before_build, *before_update; /* statements */
 } tables[] = {
     {VIEW_FILES, "file_list", LIST_COLUMNS, LIST_IS_CHANGED,
-     FILES, FILES " AND b.hash IN changed", "", ""},
-    {VIEW_CURRENT, "current_list", LIST_COLUMNS, LIST_IS_CHANGED,
-     CURRENT_ROWS, CURRENT_ROWS " AND " LIST_IS_CHANGED,
-     CURRENT_BUILD, CURRENT_UPDATE},
+     FILES, FILES " AND b.hash IN changed"},
     {VIEW_BLOBS, "blob_list", LIST_COLUMNS, LIST_IS_CHANGED,
-     LIST_OF_BLOBS, LIST_OF_BLOBS " AND b.hash IN changed", "", ""},
+     LIST_OF_BLOBS, LIST_OF_BLOBS " AND b.hash IN changed"},
     {VIEW_UNSUMMARIZED, "unsummarized", "hash PRIMARY KEY", "hash IN changed",
      NAMED_WITH_PARENTS
      UNSUMMARIZED("(SELECT hash FROM parents UNION SELECT hash FROM summaries "
                   "UNION SELECT hash FROM tags WHERE sequence)"),
-     UNSUMMARIZED("changed"), "", ""},
+     UNSUMMARIZED("changed")},
 };
 
 /* Both the folders that were damaged and those that are now count as changed. */
@@ -123,8 +117,6 @@ enum err lists_prepare(struct view_data *v)
     return run_sql(
         v, "PRAGMA query_only = 0; PRAGMA temp_store = MEMORY;"
            "CREATE TEMP TABLE changed (hash PRIMARY KEY) WITHOUT ROWID;"
-           "CREATE TEMP TABLE matches (hash PRIMARY KEY, name, is_current) "
-           "WITHOUT ROWID;"
            "CREATE TEMP TABLE damaged (hash PRIMARY KEY) WITHOUT ROWID");
 }
 
@@ -187,20 +179,19 @@ static enum err count_rows(struct view_data *v, const struct list_table *t,
 {
     char from[128];
 
-    if (t->view != VIEW_FILES && t->view != VIEW_CURRENT)
+    if (t->view != VIEW_FILES)
         return ERR_OK;
     snprintf(from, sizeof from, "FROM %s WHERE %s", t->name, condition);
-    return lists_sum(v->db.sql, from, sign,
-                     t->view == VIEW_FILES ? &v->totals : &v->current_totals);
+    return lists_sum(v->db.sql, from, sign, &v->totals);
 }
 
 /* ---- building --------------------------------------------------------------*/
 
 static enum err build_table(struct view_data *v, const struct list_table *t)
 {
-    enum err e = run_sql(
-        v, "%s; CREATE TEMP TABLE %s (%s) WITHOUT ROWID; INSERT INTO %s %s",
-        t->before_build, t->name, t->columns, t->name, t->all_rows);
+    enum err e =
+        run_sql(v, "CREATE TEMP TABLE %s (%s) WITHOUT ROWID; INSERT INTO %s %s",
+                t->name, t->columns, t->name, t->all_rows);
 
     return e == ERR_OK ? count_rows(v, t, "1", 1) : e;
 }
@@ -230,10 +221,8 @@ enum err lists_sort(struct view_data *v, const char *table, const char *column)
 /* Replace the rows whose hashes are in the table `changed`. */
 static enum err replace_rows(struct view_data *v, const struct list_table *t)
 {
-    enum err e = run_sql(v, "%s", t->before_update);
+    enum err e = count_rows(v, t, t->is_changed, -1);
 
-    if (e == ERR_OK)
-        e = count_rows(v, t, t->is_changed, -1);
     if (e == ERR_OK)
         e = run_sql(v, "DELETE FROM %s WHERE %s; INSERT INTO %s %s", t->name,
                     t->is_changed, t->name, t->changed_rows);
@@ -293,7 +282,7 @@ enum err lists_update_damage(struct view_data *v)
     e = run_sql(v, "%s", find_damaged_sql);
     for (const struct list_table *t = tables; e == ERR_OK && t < TABLES_END;
          t++)
-        if (v->built & t->view & (VIEW_FILES | VIEW_CURRENT))
+        if (t->view == VIEW_FILES)
             e = replace_rows(v, t);
     return e == ERR_OK ? run_sql(v, "DELETE FROM changed") : e;
 }

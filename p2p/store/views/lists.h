@@ -22,8 +22,7 @@
 
 #define LIST_OF_BLOBS                                                          \
     "SELECT b.state > 0 AS complete, b.hash AS hash, "                         \
-    "coalesce((SELECT fold(name) FROM names WHERE hash = b.hash "              \
-    "ORDER BY added_ms DESC, name LIMIT 1), x'ffff') AS name, "                \
+    "coalesce(fold(" NAMED_FILE_NAME "), x'ffff') AS name, "                   \
     "b.size AS size, b.added_ms AS added, 0 AS folder, 1 AS files "            \
     "FROM blobs b WHERE b.owner <> 1"
 /* clang-format on */
@@ -34,7 +33,6 @@ enum view_set {
     VIEW_BLOBS = 1 << 2, /* the table blob_list */
     /* The table unsummarized(hash): the collections whose summary is missing or not final. */
     VIEW_UNSUMMARIZED = 1 << 3,
-    VIEW_CURRENT = 1 << 4, /* the tables of current_sql.h; needs VIEW_FILES */
 };
 
 /* The size of a partial blob is a peer's claim, so the sum of the sizes can exceed 64 bits. */
@@ -49,15 +47,13 @@ struct view_data {
     struct db db;   /* only `sql` and a few statements */
     unsigned built; /* enum view_set */
     struct usage_view usage;
-    struct list_totals totals;         /* of file_list */
-    struct list_totals current_totals; /* of current_list */
+    struct list_totals totals; /* of file_list */
 };
 
 /* [any] Define the SQL function fold(name), which the queries above need. */
 ERR_RESULT enum err lists_define_fold(sqlite3 *sql);
 
-/* Prepare a new connection. This also defines parse_hash(hex), which is NULL for invalid input, and
- * the table matches(hash, name, is_current), which a request may fill and must leave empty. */
+/* Prepare a new connection. This also defines parse_hash(hex), which is NULL for invalid input. */
 ERR_RESULT enum err lists_prepare(struct view_data *v);
 
 /* Create the tables among `views`, which must not exist. */

@@ -16,8 +16,8 @@
 #include "server/api/share.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/named/requests.h"
 #include "store/store.h"
-#include "store/versions.h"
 
 #define DISPOSITION_MAX 2048
 

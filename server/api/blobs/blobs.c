@@ -22,7 +22,6 @@
 #include "server/http/server.h"
 #include "store/blob_check.h"
 #include "store/store.h"
-#include "store/versions.h"
 
 /* ---- list items ---------------------------------------------------------*/
 

@@ -2,8 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/minmax.h"
 #include "blobs/blobs_limits.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
@@ -11,19 +9,16 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/node/name_search.h"
-#include "store/named/hold_kinds.h"
 #include "store/store.h"
-#include "store/versions.h"
+
+#define SEARCH_MS 2000 /* for the members to respond */
 
 struct resolve_job {
     struct http_job job;
     char what[STORE_NAME_MAX + 1];
-    bool asks_peers, wants_newest, has_owner;
-    struct node_id owner;
+    bool asks_peers;
     /* ---- */
     enum store_level level;
     struct store_match matches[STORE_MATCHES_MAX]; /* items are copies */
@@ -31,7 +26,6 @@ struct resolve_job {
     struct peers_match *found; /* on other nodes; NULL: not asked */
     size_t found_len;
     json_t *missing;
-    json_t *newest; /* NULL: no version was chosen */
 };
 
 /* ---- on the loop --------------------------------------------------*/
@@ -54,7 +48,7 @@ static bool may_be_hash_list(const struct resolve_job *r)
 {
     const struct store_item *item = &r->matches[0].item;
 
-    return !r->wants_newest && r->len == 1 && r->level == STORE_LEVEL_HASH &&
+    return r->len == 1 && r->level == STORE_LEVEL_HASH &&
            r->matches[0].is_here && !item->is_sequence &&
            item->names_len == 0 && item->tags_len == 0 && item->size > 0 &&
            item->size <= SEQUENCE_MAX_BYTES &&
@@ -90,14 +84,13 @@ static void ask_peers(struct resolve_job *r)
     struct peers_search search = {.options.reach = LOOKUP_MEMBERS,
                                   .missing = peers_missed};
 
-    peers_search_name(r->job.node->peers, r->what, &search, NAME_SEARCH_MS,
+    peers_search_name(r->job.node->peers, r->what, &search, SEARCH_MS,
                       peers_answered, r);
 }
 
 static bool can_ask_peers(const struct resolve_job *r)
 {
-    return r->asks_peers && job_is_open(&r->job) && r->job.node->quic != NULL &&
-           store_name_is_valid(r->what, strlen(r->what));
+    return r->asks_peers && job_is_open(&r->job) && r->job.node->quic != NULL;
 }
 
 /* Only members can say whether an absent blob is a collection. */
@@ -122,69 +115,11 @@ static void resolved(enum err e, enum store_level level,
         e = blob_item_copy(&r->matches[r->len].item, &matches[i].item);
         r->len += e == ERR_OK;
     }
-    if (e == ERR_OK &&
-        (r->len == 0 || is_absent_hash(r) || may_be_hash_list(r)) &&
+    if (e == ERR_OK && (is_absent_hash(r) || may_be_hash_list(r)) &&
         can_ask_peers(r))
         ask_peers(r);
     else
         job_finish(&r->job, e);
-}
-
-static json_t *json_member(const struct daemon *d, const struct node_id *id)
-{
-    return json_pack("{s:o, s:s}", "id", json_node_id(id), "name",
-                     hosts_name(d->hosts, id));
-}
-
-static json_t *json_newest(const struct daemon *d, const struct newest_name *v)
-{
-    uint64_t age_s = sub_or_zero(clock_wall_ms(), v->added_ms) / 1000;
-    json_t *others = json_array();
-
-    for (size_t i = 0; i < v->rivals_len; i++)
-        others = json_push(others, json_member(d, &v->rivals[i]));
-    return json_pack(
-        "{s:s, s:o, s:o, s:o, s:o, s:o*, s:o*}", "state",
-        name_state_text(v->state), "owner",
-        v->has_owner ? json_member(d, &v->owner) : json_null(), "added",
-        json_time(v->added_ms), "age_s",
-        v->added_ms != 0 ? json_u64(age_s) : json_null(), "others", others,
-        "replaces",
-        v->replaces_own
-            ? json_pack("{s:o, s:o}", "owner", json_member(d, &d->node->key.id),
-                        "hash", json_hash(&v->own_hash))
-            : NULL,
-        "newer",
-        v->has_newer
-            ? json_pack("{s:o, s:o}", "owner", json_member(d, &v->newer_owner),
-                        "hash", json_hash(&v->newer_hash))
-            : NULL);
-}
-
-/* The store then describes the newest blob, or else resolves the text by itself. */
-static void on_searched(enum err e, const struct name_result *result, void *arg)
-{
-    struct resolve_job *r = arg;
-
-    if (job_finish_early(&r->job, e))
-        return;
-    r->missing = json_missing(r->job.daemon->hosts, result->missing,
-                              result->missing_len);
-    r->asks_peers = !result->has_asked && result->newest == NULL;
-    if (result->newest != NULL) {
-        r->newest = json_newest(r->job.daemon, result->newest);
-        e = r->newest != NULL ? keep_found(r, &result->newest->match, 1)
-                              : ERR_NOMEM;
-    } else if (!r->has_owner) {
-        e = keep_found(r, result->found, result->found_len);
-    }
-    if (e != ERR_OK || (r->has_owner && result->newest == NULL))
-        job_finish(&r->job, e);
-    else if (result->newest != NULL)
-        store_resolve_version(r->job.node->store, r->what,
-                              &result->newest->match.hash, resolved, r);
-    else
-        store_resolve(r->job.node->store, r->what, resolved, r);
 }
 
 static void resolve_run(void *arg)
@@ -192,15 +127,8 @@ static void resolve_run(void *arg)
     struct resolve_job *r = arg;
 
     if (image_protects_word(&r->job, r->what))
-        r->asks_peers = r->wants_newest = false;
-    if (r->wants_newest &&
-        !hold_kinds[hold_parse_tag(r->what, NULL)].is_reserved)
-        name_search_start(r->job.node, r->what, r->has_owner ? &r->owner : NULL,
-                          on_searched, r);
-    else if (r->has_owner)
-        job_finish(&r->job, ERR_OK);
-    else
-        store_resolve(r->job.node->store, r->what, resolved, r);
+        r->asks_peers = false;
+    store_resolve(r->job.node->store, r->what, resolved, r);
 }
 
 static void resolve_release(void *arg)
@@ -211,7 +139,6 @@ static void resolve_release(void *arg)
         blob_item_clear(&r->matches[i].item);
     free(r->found);
     json_decref(r->missing);
-    json_decref(r->newest);
 }
 
 /* ---- http ---------------------------------------------------------*/
@@ -256,32 +183,6 @@ static json_t *json_found(const struct peers_match *m)
     return json_put(blob, "peers", json_holders(m));
 }
 
-static void reply_newest(struct call *c, const struct resolve_job *r)
-{
-    const struct store_match *local = r->matches;
-    bool is_remote = !local->is_here && r->found->peers_len > 0;
-    bool is_tag = false;
-    json_t *match = is_remote ? json_found(r->found) : json_match(local);
-
-    for (size_t i = 0; i < local->item.tags_len; i++)
-        is_tag |= strcmp(local->item.tags[i], r->what) == 0;
-    if (r->found->is_sequence)
-        match = json_put(match, "format", json_string("hash_seq"));
-    if (r->found->peers_len > 0)
-        match = json_put(match, "peers", json_holders(r->found));
-    reply_json(
-        c, 200,
-        json_put_missing(json_pack("{s:s, s:s, s:o*, s:[o], s:O}", "what",
-                                   r->what, "level",
-                                   is_remote                   ? "peer"
-                                   : is_tag || !local->is_here ? "tag"
-                                                               : "name",
-                                   "from_members",
-                                   r->found->peers_len > 0 ? json_true() : NULL,
-                                   "matches", match, "newest", r->newest),
-                         r->missing));
-}
-
 static void resolve_answered(struct call *c)
 {
     static const char *const levels[] = {
@@ -292,10 +193,6 @@ static void resolve_answered(struct call *c)
     };
     const struct resolve_job *r = c->job;
 
-    if (r->newest != NULL) {
-        reply_newest(c, r);
-        return;
-    }
     /* A member may answer with any hash, also when it was asked for one. */
     for (size_t i = 0; r->len > 0 && i < r->found_len; i++) {
         if (!hash_equal(&r->found[i].hash, &r->matches[0].item.hash))
@@ -304,13 +201,6 @@ static void resolve_answered(struct call *c)
                    json_pack("{s:s, s:s, s:b, s:[o]}", "what", r->what, "level",
                              "hash", "from_members", true, "matches",
                              json_found(&r->found[i])));
-        return;
-    }
-    if (r->len == 0 && r->found_len > 0) {
-        reply_json(c, 200,
-                   json_pack("{s:s, s:s, s:b, s:o}", "what", r->what, "level",
-                             "peer", "from_members", true, "matches",
-                             json_list(r->found, r->found_len, json_found)));
         return;
     }
     reply_json(
@@ -347,14 +237,10 @@ void handle_resolve(struct call *c)
                       STORE_NAME_MAX);
         return;
     }
-    if (!read_flag(c, "peers", &r->asks_peers) ||
-        !read_flag(c, "newest", &r->wants_newest) ||
-        !read_owner_param(c, &r->has_owner, &r->owner))
+    if (!read_flag(c, "peers", &r->asks_peers))
         return;
-    r->wants_newest |= r->has_owner;
-    r->asks_peers |= r->wants_newest;
     memcpy(r->what, what, strlen(what) + 1);
     if (r->asks_peers && r->job.timeout_ms != 0)
-        r->job.timeout_ms += NAME_SEARCH_MS;
+        r->job.timeout_ms += SEARCH_MS;
     call_run(c, SUBJECT_NODE, resolve_answered);
 }

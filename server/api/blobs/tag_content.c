@@ -1,17 +1,15 @@
 /* Downloads by tag: a redirect to the blob, to the collection, or to a path in the collection.
  *
- * With fetch=peers, the job first finds the newest content of the name in the cluster. The target
- * of the redirect fetches a file by itself, but a collection must be local:
+ * With fetch=peers, the job reads the cluster's file of that name, and uses the node's tag only if
+ * the name has no entry. The target of the redirect fetches a file by itself, but a folder must be local:
  *
- *   search -> describe the collection -> redirect
- *                                     -> wait for its transfer -> second job: describe -> redirect */
-#include <inttypes.h>
+ *   find the file -> describe the folder -> redirect
+ *                                        -> wait for its transfer -> second job: describe -> redirect */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/minmax.h"
+#include "base/text.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/files/summarize.h"
@@ -20,30 +18,29 @@
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/fleet/hosts/hosts.h"
+#include "server/files/files.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/membership.h"
-#include "server/node/name_search.h"
 #include "store/named/hold_kinds.h"
 #include "store/named/named.h"
-#include "store/versions.h"
+#include "store/named/requests.h"
 #include "transfers/transfer.h"
 
 #define FETCH_WAIT_MAX_S 3600
-#define MISSING_NAMED 3
 
 struct tag_content_job {
     struct redirect_job redirect;
     char name[STORE_TAG_MAX + 1];
-    bool has_path, has_format, asks_peers, has_owner;
-    struct node_id owner;
-    bool has_fetched; /* the second job, which takes over `newest` */
+    bool has_path, has_format, asks_peers;
+    struct file_lookup lookup;
+    bool has_fetched; /* the second job, which takes over `hash` */
     struct long_poll poll;
     /* ---- */
-    bool lacks_cluster; /* so the search has queried no peer */
-    bool has_newest;
-    struct newest_name newest;
+    bool lacks_cluster; /* so no member was queried */
+    bool is_deleted;
+    bool has_hash; /* the name was resolved with fetch=peers */
+    struct hash hash;
     struct store_file collection;
     uint64_t transfer; /* 0: none was started */
     bool has_ended;
@@ -81,18 +78,11 @@ static bool has_ended(struct long_poll *p)
 
 static void fetch_collection(struct tag_content_job *get)
 {
-    const struct peers_match *m = &get->newest.match;
-    struct node_addr sources[PEERS_MATCH_MAX_PEERS];
-    struct transfer_request rq = {.hash = m->hash,
-                                  .is_sequence = true,
-                                  .sources = sources,
-                                  .sources_len = m->peers_len,
-                                  .keep = TRANSFER_KEEP_CACHE};
+    struct transfer_request rq = {
+        .hash = get->hash, .is_sequence = true, .keep = TRANSFER_KEEP_CACHE};
     struct http_job *job = &get->redirect.job;
     enum err e;
 
-    for (size_t i = 0; i < m->peers_len; i++)
-        node_addr_init(&sources[i], &m->peers[i].id);
     get->poll.source = LONG_POLL_TRANSFERS;
     get->poll.is_ready = has_ended;
     e = transfer_start(job->node->transfers, &rq, NULL, NULL, &get->transfer);
@@ -114,19 +104,18 @@ static void on_described(enum err e, void *arg)
         job_finish(&get->redirect.job, e);
     else if (!is_usable && !get->has_fetched)
         fetch_collection(get);
-    /* `firn send FILE` stores a collection, but its name is that of the file. */
+    /* The name of a collection with one file is that of the file. */
     else if (is_usable && s->is_single && !get->has_path && !get->has_format)
         finish_with(get, &s->last, false);
     else
-        finish_with(get, &get->newest.match.hash, true);
+        finish_with(get, &get->hash, true);
 }
 
 static void on_summarized(void *arg)
 {
     struct tag_content_job *get = arg;
 
-    get->collection =
-        (struct store_file){.summary.hash = get->newest.match.hash};
+    get->collection = (struct store_file){.summary.hash = get->hash};
     store_describe_files(get->redirect.job.node->store, &get->collection, 1,
                          on_described, get);
 }
@@ -135,57 +124,22 @@ static void describe_collection(void *arg)
 {
     struct tag_content_job *get = arg;
     struct summarize_scope scope = {
-        .with_incomplete = true, .hashes = &get->newest.match.hash, .len = 1};
+        .with_incomplete = true, .hashes = &get->hash, .len = 1};
 
     summarize_collections(&get->redirect.job, &scope, on_summarized);
 }
 
 /* ---- on the loop: the name ------------------------------------------------*/
 
-static void describe_missing(struct tag_content_job *get,
-                             const struct name_result *r)
+static void use_content(struct tag_content_job *get, const struct hash *h,
+                        bool is_collection)
 {
-    struct http_job *job = &get->redirect.job;
-
-    err_set(&job->em,
-            "%s was not found, but these members did not respond:", get->name);
-    for (size_t i = 0; i < r->missing_len && i < MISSING_NAMED; i++) {
-        const char *name = hosts_name(job->daemon->hosts, &r->missing[i].id);
-        char id[NODE_ID_HEX_SIZE];
-
-        node_id_hex(&r->missing[i].id, id);
-        err_append(&job->em, "%s %s", i > 0 ? "," : "",
-                   *name != '\0' ? name : id);
-    }
-    if (r->missing_len > MISSING_NAMED)
-        err_append(&job->em, " and %zu more", r->missing_len - MISSING_NAMED);
-}
-
-static void on_searched(enum err e, const struct name_result *r, void *arg)
-{
-    struct tag_content_job *get = arg;
-
-    if (e == ERR_OK && r->newest == NULL) {
-        e = ERR_NOT_FOUND;
-        get->lacks_cluster = job_is_open(&get->redirect.job) &&
-                             !node_has_cluster(get->redirect.job.node);
-        if (r->missing_len > 0 && job_is_open(&get->redirect.job))
-            describe_missing(get, r);
-    }
-    if (e != ERR_OK || !job_is_open(&get->redirect.job)) {
-        job_finish(&get->redirect.job, e);
-        return;
-    }
-    get->has_newest = true;
-    get->newest = *r->newest;
-    if (get->newest.match.is_sequence) {
+    get->has_hash = get->asks_peers;
+    get->hash = *h;
+    if (is_collection && get->asks_peers)
         describe_collection(get);
-        return;
-    }
-    if (get->newest.match.peers_len > 0)
-        store_note_request(get->redirect.job.node->store,
-                           &get->newest.match.hash, get->name);
-    finish_with(get, &get->newest.match.hash, false);
+    else
+        finish_with(get, h, is_collection);
 }
 
 static void on_tag(enum err e, const struct store_tag *tags, size_t len,
@@ -196,24 +150,61 @@ static void on_tag(enum err e, const struct store_tag *tags, size_t len,
     if (e == ERR_OK && job_is_open(&get->redirect.job) &&
         image_hides_blob(&get->redirect.job, get->name, &tags->hash))
         e = ERR_NOT_FOUND;
-    if (e == ERR_OK)
-        finish_with(get, &tags->hash, tags->is_sequence);
+    if (!job_finish_early(&get->redirect.job, e))
+        use_content(get, &tags->hash, tags->is_sequence);
+}
+
+static void read_own_tag(struct tag_content_job *get)
+{
+    struct node *n = get->redirect.job.node;
+
+    get->lacks_cluster = !node_has_cluster(n);
+    if (get->lookup.has_owner && !node_id_equal(&get->lookup.owner, &n->key.id))
+        job_finish(&get->redirect.job, ERR_NOT_FOUND);
     else
-        job_finish(&get->redirect.job, e);
+        store_tag_get(n->store, get->name, on_tag, get);
+}
+
+static void on_file(enum err e, const struct file_found *found,
+                    const struct errmsg *em, void *arg)
+{
+    struct tag_content_job *get = arg;
+    struct http_job *job = &get->redirect.job;
+    const struct file_entry *file;
+
+    if (job_finish_early(job, ERR_OK))
+        return;
+    get->is_deleted = e == ERR_NOT_FOUND && found->is_deleted;
+    /* A folder above the name is not its file. */
+    if ((e == ERR_NOT_FOUND && !found->is_deleted) ||
+        (e == ERR_OK && strcmp(found->entry->name, get->name) != 0)) {
+        read_own_tag(get);
+        return;
+    }
+    if (e != ERR_OK) {
+        job->em = *em;
+        job_finish(job, e);
+        return;
+    }
+    file = found->entry;
+    if (file->kind == FILE_PLAIN &&
+        !node_id_equal(&file->writer, &job->node->key.id))
+        store_note_request(job->node->store, &file->hash,
+                           path_last_part(get->name));
+    use_content(get, &file->hash, file->kind == FILE_FOLDER);
 }
 
 static void get_run(void *arg)
 {
     struct tag_content_job *get = arg;
-    struct node *n = get->redirect.job.node;
+    struct http_job *job = &get->redirect.job;
 
-    if (get->asks_peers && !image_protects_word(&get->redirect.job, get->name))
-        name_search_start(n, get->name, get->has_owner ? &get->owner : NULL,
-                          on_searched, get);
-    else if (get->has_owner)
-        job_finish(&get->redirect.job, ERR_NOT_FOUND);
+    if (get->asks_peers && !image_protects_word(job, get->name) &&
+        file_name_fault(slice_of_string(get->name)) == NULL)
+        file_list_find(job->daemon->files, get->name, &get->lookup, on_file,
+                       get);
     else
-        store_tag_get(n->store, get->name, on_tag, get);
+        read_own_tag(get);
 }
 
 /* ---- http -----------------------------------------------------------------*/
@@ -226,8 +217,8 @@ static bool is_param(const char *param, const char *name)
 
 /* Every target refuses `owner`. GET /collections/{hash} also refuses the parameters of a fetch,
  * which is over by now. */
-static void redirect_to_newest(struct call *c,
-                               const struct tag_content_job *get)
+static void redirect_to_content(struct call *c,
+                                const struct tag_content_job *get)
 {
     bool is_collection =
         !get->has_path && strncmp(get->redirect.target, "collections/",
@@ -248,31 +239,17 @@ static void redirect_to_newest(struct call *c,
     reply_redirect_with(c, c->uri.rest, kept);
 }
 
-static void add_version(struct call *c, const struct newest_name *v)
-{
-    char age[24], hash[HASH_TEXT_SIZE];
-
-    reply_header(c, "X-Firn-Name-State", name_state_text(v->state));
-    snprintf(age, sizeof age, "%" PRIu64,
-             sub_or_zero(clock_wall_ms(), v->added_ms) / 1000);
-    if (v->added_ms != 0)
-        reply_header(c, "X-Firn-Name-Age", age);
-    hash_format(&v->own_hash, hash);
-    if (v->replaces_own)
-        reply_header(c, "X-Firn-Name-Replaces", hash);
-}
-
 static void reply_content(struct call *c);
 
 /* A long poll ends its job, so a second job makes the redirect. */
 static void continue_after_fetch(struct call *c)
 {
     const struct tag_content_job *first = c->job;
-    struct newest_name newest = first->newest;
+    struct hash hash = first->hash;
     bool has_path = first->has_path, has_format = first->has_format;
     struct tag_content_job *get;
 
-    hits_count(c, &newest.match.hash, false);
+    hits_count(c, &hash, false);
     if (!first->has_ended) {
         reply_problem(c, PROBLEM_FETCH_TIMEOUT, "%s is still being downloaded.",
                       first->name);
@@ -292,14 +269,14 @@ static void continue_after_fetch(struct call *c)
         return;
     get->has_path = has_path;
     get->has_format = has_format;
-    get->has_fetched = get->has_newest = true;
-    get->newest = newest;
+    get->has_fetched = get->has_hash = true;
+    get->hash = hash;
     call_run_any(c, reply_content);
 }
 
 static const char hint_without_fetch[] =
-    "GET /api/v1/tags lists the tags of this node. For a file name, or for a "
-    "name on another node, add ?fetch=peers.";
+    "GET /api/v1/tags lists the tags of this node. For a file of the "
+    "cluster, add ?fetch=peers.";
 static const char hint_without_cluster[] =
     "This node is not in a cluster, so it finds only its own names. Share the "
     "file on the node that has it and fetch the ticket with POST "
@@ -309,6 +286,11 @@ static void reply_content(struct call *c)
 {
     const struct tag_content_job *get = c->job;
 
+    if (get->is_deleted) {
+        reply_problem(c, PROBLEM_TAG_NOT_FOUND, "%s has been deleted.",
+                      get->name);
+        return;
+    }
     if (get->redirect.job.err == ERR_NOT_FOUND &&
         (get->lacks_cluster || !get->asks_peers)) {
         reply_problem_with(c, PROBLEM_TAG_NOT_FOUND,
@@ -326,12 +308,11 @@ static void reply_content(struct call *c)
         continue_after_fetch(c);
         return;
     }
-    if (!get->has_newest) {
+    if (!get->has_hash) {
         reply_redirect(c, c->uri.rest);
         return;
     }
-    redirect_to_newest(c, get);
-    add_version(c, &get->newest);
+    redirect_to_content(c, get);
 }
 
 void handle_tag_content(struct call *c)
@@ -340,9 +321,9 @@ void handle_tag_content(struct call *c)
     const char *fetch = uri_param(&c->uri, "fetch");
 
     if (get == NULL || !check_tag(c, "?name", c->args[0]) ||
-        !read_owner_param(c, &get->has_owner, &get->owner))
+        !read_owner_param(c, &get->lookup.has_owner, &get->lookup.owner))
         return;
-    if (get->has_owner && fetch == NULL) {
+    if (get->lookup.has_owner && fetch == NULL) {
         reply_invalid(c, "?owner", "this parameter needs fetch=peers");
         return;
     }

@@ -86,16 +86,16 @@ static void set_run(void *arg)
 {
     struct tag_job *set = arg;
 
-    store_tag_change_if(set->job.node->store, &set->tag, false, tag_meets,
-                        on_changed, set);
+    store_tag_change_if(set->job.node->store, &set->tag, STORE_TAG_SET,
+                        tag_meets, on_changed, set);
 }
 
 static void delete_run(void *arg)
 {
     struct tag_job *del = arg;
 
-    store_tag_change_if(del->job.node->store, &del->tag, true, tag_meets,
-                        on_changed, del);
+    store_tag_change_if(del->job.node->store, &del->tag, STORE_TAG_DELETE,
+                        tag_meets, on_changed, del);
 }
 
 static void delete_if_unlisted(enum err e, void *arg)

@@ -27,9 +27,9 @@
 struct files_job {
     struct http_job job;
     struct hash hashes[HASHES_MAX];
-    size_t hashes_len;          /* 0: search */
-    struct store_search search; /* `versions` is allocated */
-    char text[STORE_NAME_MAX + 1], name[STORE_NAME_MAX + 1];
+    size_t hashes_len; /* 0: search */
+    struct store_search search;
+    char text[STORE_NAME_MAX + 1];
     char cursor[STORE_CURSOR_SIZE];
     bool wants_holders;
     /* ---- */
@@ -164,8 +164,6 @@ static void on_described(enum err e, void *arg)
     if (job_finish_early(&f->job, e))
         return;
     for (size_t i = 0; i < f->len; i++) {
-        if (f->search.versions != NULL)
-            f->search.versions[len] = f->search.versions[i];
         /* A file may have become a part of its folder since the search. */
         if (f->files[i].is_found &&
             (f->files[i].is_listed || f->hashes_len > 0))
@@ -251,7 +249,6 @@ static void files_release(void *arg)
     struct files_job *f = arg;
 
     files_free(f->files, f->len);
-    free(f->search.versions);
     free(f->shared_until_ms);
     json_decref(f->holders);
     json_decref(f->missing);
@@ -329,23 +326,6 @@ json_t *json_parent_of_file(const struct store_file *file)
                      json_name(file->parent_name));
 }
 
-/* A reserved tag is shown as its image or configuration. */
-static json_t *json_name_of_version(const struct store_file *file,
-                                    const struct store_version *version)
-{
-    struct store_file unnamed = *file;
-    json_t *name;
-
-    if (version->name[0] == '\0')
-        return json_name_of_file(file);
-    if (file->tags == NULL ||
-        !hold_kinds[hold_parse_tag(version->name, NULL)].is_reserved)
-        return json_name(version->name);
-    unnamed.summary.name[0] = '\0';
-    name = json_name_of_file(&unnamed);
-    return json_is_null(name) ? json_name(version->name) : name;
-}
-
 static json_t *json_file(const struct files_job *f, size_t i)
 {
     const struct store_file *file = &f->files[i];
@@ -368,12 +348,6 @@ static json_t *json_file(const struct files_job *f, size_t i)
         "shared_until", json_time(f->shared_until_ms[i]), "part_of",
         json_parent_of_file(file));
 
-    if (f->search.versions != NULL) {
-        const struct store_version *version = &f->search.versions[i];
-
-        v = json_put(v, "name", json_name_of_version(file, version));
-        v = json_put(v, "current", json_boolean(version->is_current));
-    }
     if (!f->wants_holders)
         return v;
     return json_put(v, "holders", json_incref(json_array_get(f->holders, i)));
@@ -407,8 +381,6 @@ static void list_answered(struct call *c)
             json_pack("{s:o, s:o, s:o, s:o}", "items", json_u64(t->items),
                       "folders", json_u64(t->folders), "files",
                       json_u64(t->files), "bytes", json_u64(t->bytes)));
-    if (f->search.totals != NULL && f->search.versions != NULL)
-        page = json_put(page, "not_current", json_u64(t->not_current));
     reply_page_object(c, json_put_missing(page, f->missing),
                       f->next[0] != '\0' ? f->next : NULL);
 }
@@ -424,35 +396,6 @@ static struct files_job *new_job(struct call *c)
     if (f->wants_holders && f->job.timeout_ms != 0)
         f->job.timeout_ms += HOLDERS_MS;
     return f;
-}
-
-/* Only a request with `versions` or `name` makes the store compare the versions of all names. */
-static bool read_versions(struct call *c, struct files_job *f)
-{
-    static const char *const words[] = {[STORE_ALL_VERSIONS] = "all",
-                                        [STORE_CURRENT] = "current",
-                                        [STORE_SHADOWED] = "shadowed"};
-    struct store_search *q = &f->search;
-    bool has_name = uri_param(&c->uri, "name") != NULL;
-    int which;
-
-    if (!has_name && uri_param(&c->uri, "versions") == NULL)
-        return true;
-    if (!read_text_param(c, "name", f->name, sizeof f->name) ||
-        !read_enum(c, "versions", words, 3, &which))
-        return false;
-    if (has_name && f->name[0] == '\0')
-        return refuse_param(c, "name", "the value must not be empty");
-    if (has_name + (f->text[0] != '\0') + (which == STORE_SHADOWED) > 1)
-        return refuse_param(
-            c, has_name ? "name" : "q",
-            "only one of name, q and versions=shadowed may be given");
-    q->name = f->name;
-    q->which = (enum store_versions)which;
-    q->versions = calloc(q->limit, sizeof *q->versions);
-    if (q->versions == NULL)
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
-    return q->versions != NULL;
 }
 
 static bool read_search(struct call *c, struct files_job *f)
@@ -482,7 +425,7 @@ static bool read_search(struct call *c, struct files_job *f)
     /* The totals of a search read every row, which a page in the order of hashes otherwise does not. */
     if (q->sort != STORE_BY_HASH || q->cursor == NULL)
         q->totals = &f->totals;
-    return read_versions(c, f);
+    return true;
 }
 
 void handle_file_list(struct call *c)

@@ -27,7 +27,6 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/iroh_consent.h"
-#include "server/node/name_search.h"
 #include "server/origin/origin.h"
 #include "store/named/automatic.h"
 #include "store/named/hold_kinds.h"
@@ -159,18 +158,6 @@ static void start_ready(uint64_t id, void *arg)
     job_finish(&start->job, e);
 }
 
-/* A ticket has the name, but not its owner or its time. The file name of an image has no owner, and
- * the search would cost each host of a fleet a query to all others. */
-static bool needs_name_search(const struct node *n,
-                              const struct transfer_request *rq)
-{
-    const struct node_catalogue *c = &n->catalogue;
-
-    return rq->name != NULL && rq->name[0] != '\0' &&
-           (rq->sources_len > 0 || c->space_needed == NULL ||
-            c->space_needed(&rq->hash, c->arg) == 0);
-}
-
 static void start_now(struct transfer_start_job *start)
 {
     struct node *n = start->job.node;
@@ -184,8 +171,6 @@ static void start_now(struct transfer_start_job *start)
         store_keep(n->store, &start->request.hash);
     else
         store_unmark_automatic(n->store, &start->request.hash);
-    if (needs_name_search(n, &start->request))
-        name_search_start(n, start->request.name, NULL, NULL, NULL);
     e = transfer_start(n->transfers, &start->request, start_ready, start, &id);
     if (e == ERR_LIMIT && job_is_open(&start->job))
         err_set(&start->job.em, "at most %d transfers may wait",

@@ -1,7 +1,7 @@
 /* The routes that choose a base:
  *
  *     image   the closest version -> fetch it -> otherwise any local version
- *     file    a local blob or collection of that name -> otherwise that of a member -> fetch it
+ *     file    a local blob or collection of that name -> otherwise the cluster's file -> fetch it
  *             -> for a collection: the file at the same path -> fetch it
  *
  * A listing reveals the content of its base, and a delta can copy that content. Both therefore need
@@ -17,18 +17,16 @@
 #include "delta/base.h"
 #include "delta/format.h"
 #include "images/catalogue.h"
-#include "peers/peers.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
+#include "server/files/files.h"
 #include "server/fleet/modules.h"
 #include "server/http/body.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/consumers.h"
-#include "server/node/membership.h"
-#include "server/node/name_search.h"
 #include "store/named/predecessors.h"
 #include "transfers/pull.h"
 
@@ -317,42 +315,32 @@ static void on_sequence(struct upload_base_job *j)
         job_finish(&j->job, ERR_OK);
 }
 
-/* No other peer may decide what this node downloads. */
-static bool is_on_full_member(const struct node *n, const struct peers_match *m)
-{
-    for (size_t i = 0; i < m->peers_len; i++)
-        if (node_is_member(n, &m->peers[i].id) &&
-            !node_is_consumer(n, &m->peers[i].id))
-            return true;
-    return false;
-}
-
-static void on_remote_matches(const struct peers_match *at, size_t len,
-                              void *arg)
+static void on_entry(enum err e, const struct file_found *found,
+                     const struct errmsg *em, void *arg)
 {
     struct upload_base_job *j = arg;
+    bool is_folder = e == ERR_OK && found->entry->kind == FILE_FOLDER;
 
-    for (size_t i = 0; i < len && job_is_open(&j->job); i++) {
-        if (is_on_full_member(j->job.node, &at[i]) &&
-            is_worth_fetching(j, at[i].is_sequence ? 0 : at[i].size)) {
-            j->may_fetch = true;
-            obtain_blob(j, at[i].hash,
-                        at[i].is_sequence ? on_sequence : finish_with_blob);
-            return;
-        }
+    if (e != ERR_OK || !job_is_open(&j->job) ||
+        !is_worth_fetching(j, is_folder ? 0 : found->entry->size)) {
+        job_finish(&j->job, ERR_OK);
+        return;
     }
-    job_finish(&j->job, ERR_OK);
+    j->may_fetch = true;
+    obtain_blob(j, found->entry->hash,
+                is_folder ? on_sequence : finish_with_blob);
 }
 
+/* A base is only a hint, so a member does not wait for the lists of the others. */
 static void remote_run(void *arg)
 {
     struct upload_base_job *j = arg;
-    struct node *n = j->job.node;
+    struct cluster_files *files = j->job.daemon->files;
+    const struct file_lookup how = {.is_local = file_list_home(files) != 0};
+    const char *name = j->tag[0] != '\0' ? j->tag : j->name;
 
-    if (n->quic != NULL && node_has_cluster(n) &&
-        store_name_is_valid(j->name, strlen(j->name)))
-        peers_find_name(n->peers, j->name, NAME_SEARCH_MS, on_remote_matches,
-                        j);
+    if (file_name_fault(slice_of_string(name)) == NULL)
+        file_list_find(files, name, &how, on_entry, j);
     else
         job_finish(&j->job, ERR_OK);
 }
@@ -380,9 +368,10 @@ static void on_older_blob(enum err e, const struct hash *hashes, size_t len,
     if (len > 0 && !j->is_in_folder)
         obtain_blob(j, hashes[0], finish_with_blob);
     else
-        store_find_older_collections(j->job.node->store,
-                                     &(struct store_successor){.name = j->name},
-                                     on_older_collections, j);
+        store_find_older_collections(
+            j->job.node->store,
+            &(struct store_successor){.name = j->name, .tag = j->tag},
+            on_older_collections, j);
 }
 
 static void file_run(void *arg)

@@ -23,8 +23,8 @@ struct outcome {
 static struct {
     struct world *world;
     bool holds[MAX_NODES];
-    bool is_copy[MAX_NODES]; /* it holds the name without owning it */
-    size_t guard;            /* the node whose rule is a list */
+    bool has_part[MAX_NODES]; /* it has a part of the blob */
+    size_t guard;             /* the node whose rule is a list */
     bool is_listed[MAX_NODES];
     size_t reported; /* matches that `guard` has given to the tree */
     uint64_t requests;
@@ -110,7 +110,7 @@ static void on_action(struct world *w, size_t i, const struct core_action *a)
         sim.matches[sim.matches_len].node = i;
         sim.matches[sim.matches_len].request = a->request;
         sim.matches[sim.matches_len++].have =
-            sim.is_copy[i]
+            sim.has_part[i]
                 ? (struct node_have){.state = NODE_HAVE_PARTIAL, .held = 1}
                 : have_for(i, &a->id);
         sim.reported += i == sim.guard && sim.holds[i] && admits(i, &a->id);
@@ -342,23 +342,6 @@ static void check_all_holders(struct world *w)
     CHECK_EQ_U64(cost(w).dials, 0);
 }
 
-/* All members have a copy, and one unlinked member owns the name. */
-static void check_owner_among_copies(struct world *w)
-{
-    size_t owner = place_far(w, 7);
-    const struct outcome *o;
-
-    memset(sim.holds, true, sizeof sim.holds);
-    memset(sim.is_copy, true, sizeof sim.is_copy);
-    sim.is_copy[owner] = false;
-    cost(w);
-    o = look(w, 7, true, LOOKUP_ALL);
-    CHECK_EQ_U64(cost(w).dials, 1);
-    CHECK(!o->is_missing[owner]);
-    CHECK_EQ_U64(world_state(w, 7, owner), PEER_CONNECTED);
-    memset(sim.is_copy, false, sizeof sim.is_copy);
-}
-
 static void check_access_rule(struct world *w)
 {
     /* The rule admits every member but the asker. */
@@ -393,7 +376,6 @@ TEST(lookup, a_settled_cluster)
     check_miss(w, false);
     check_miss(w, true);
     check_all_holders(w);
-    check_owner_among_copies(w);
     memset(sim.holds, 0, sizeof sim.holds);
     check_repeated_misses(w);
     check_hint(w);
@@ -462,7 +444,7 @@ TEST(lookup, few_members_are_dialled_when_all_have_a_part)
 {
     struct world *w = cluster(5);
 
-    memset(sim.is_copy, true, sizeof sim.is_copy);
+    memset(sim.has_part, true, sizeof sim.has_part);
     cost(w);
     CHECK_EQ_U64(look(w, 3, false, LOOKUP_MEMBERS)->holders, 0);
     CHECK_EQ_U64(cost(w).dials, 8);

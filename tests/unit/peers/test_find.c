@@ -89,7 +89,26 @@ static void find(struct pnode *n, const char *name, struct found *f)
     RUN_UNTIL(w.loop, f->is_there);
 }
 
-TEST(find, a_file_is_found_by_its_name_with_its_holders)
+/* The result is borrowed until the next call. */
+static const char *hex_of(const struct hash *h)
+{
+    static char digits[HASH_TEXT_SIZE];
+
+    hash_format(h, digits);
+    return digits;
+}
+
+static void set_tag(struct pnode *n, const char *name, const struct hash *h)
+{
+    struct store_tag tag = {.hash = *h};
+
+    snprintf(tag.name, sizeof tag.name, "%s", name);
+    store_tag_set(n->store, &tag, NULL, NULL);
+    /* Writes are committed in order. */
+    add_file(n, "later", "later");
+}
+
+TEST(find, a_replica_is_found_by_its_tag_with_its_holders)
 {
     struct found f;
     struct hash h;
@@ -97,7 +116,8 @@ TEST(find, a_file_is_found_by_its_name_with_its_holders)
     open_all("ours");
     RUN_UNTIL(w.loop, is_member(&a, &c) && is_member(&c, &a));
     h = add_file(&b, "hello", "disk.img");
-    find(&a, "disk.img", &f);
+    set_tag(&b, "image:debian:12", &h);
+    find(&a, "image:debian:12", &f);
     CHECK_EQ_U64(f.len, 1);
     CHECK(hash_equal(&f.at[0].hash, &h) && f.at[0].size == 5);
     CHECK_STR(f.at[0].name, "disk.img");
@@ -106,17 +126,17 @@ TEST(find, a_file_is_found_by_its_name_with_its_holders)
     CHECK(addr_equal(&f.at[0].peers[0].at, &b.at));
 
     add_file(&c, "hello", "disk.img");
-    find(&a, "disk.img", &f);
+    set_tag(&c, "image:debian:12", &h);
+    find(&a, "image:debian:12", &f);
     CHECK(f.len == 1 && f.at[0].peers_len == 2);
-    add_file(&c, "another", "disk.img");
-    find(&a, "disk.img", &f);
+    h = add_file(&c, "another", "disk.img");
+    set_tag(&c, "image:debian:12", &h);
+    find(&a, "image:debian:12", &f);
     CHECK_EQ_U64(f.len, 2);
-    find(&a, "none.img", &f);
-    CHECK_EQ_U64(f.len, 0);
     close_all();
 }
 
-TEST(find, a_full_hash_finds_the_name_but_a_prefix_finds_nothing)
+TEST(find, a_full_hash_finds_the_name_but_other_words_find_nothing)
 {
     char digits[HASH_TEXT_SIZE];
     struct found f;
@@ -128,6 +148,11 @@ TEST(find, a_full_hash_finds_the_name_but_a_prefix_finds_nothing)
     find(&a, digits, &f);
     CHECK_EQ_U64(f.len, 1);
     CHECK_STR(f.at[0].name, "disk.img");
+    set_tag(&b, "stable", &h);
+    find(&a, "stable", &f);
+    CHECK_EQ_U64(f.len, 0);
+    find(&a, "disk.img", &f);
+    CHECK_EQ_U64(f.len, 0);
     digits[10] = '\0';
     find(&a, digits, &f);
     CHECK_EQ_U64(f.len, 0);
@@ -136,29 +161,36 @@ TEST(find, a_full_hash_finds_the_name_but_a_prefix_finds_nothing)
 
 TEST(find, queries_do_not_cross_clusters)
 {
+    struct hash ours, theirs;
     struct found f;
 
     open_all("theirs");
     RUN_UNTIL(w.loop, are_connected(&a, &c));
-    add_file(&a, "ours", "ours.img");
-    add_file(&c, "theirs", "theirs.img");
-    find(&a, "theirs.img", &f);
+    ours = add_file(&a, "ours", "ours.img");
+    theirs = add_file(&c, "theirs", "theirs.img");
+    find(&a, hex_of(&theirs), &f);
     CHECK_EQ_U64(f.len, 0);
-    find(&c, "ours.img", &f);
+    find(&c, hex_of(&ours), &f);
     CHECK_EQ_U64(f.len, 0);
     close_all();
 }
 
 /* `b` accepts no more queries, so it does not respond. */
-TEST(find, a_peer_that_times_out_does_not_hide_other_results)
+TEST(find, a_silent_peer_hides_no_result_and_delays_none_for_a_hash)
 {
     struct found f = {0};
+    struct hash h;
 
     open_all("ours");
     RUN_UNTIL(w.loop, is_member(&a, &c) && is_member(&c, &a));
-    add_file(&c, "hello", "disk.img");
+    h = add_file(&c, "hello", "disk.img");
+    set_tag(&c, "image:debian:12", &h);
     b.peers->find.answers_len = FIND_MAX_ANSWERS;
-    peers_find_name(a.peers, "disk.img", 3000, on_found, &f);
+    peers_find_name(a.peers, "image:debian:12", 3000, on_found, &f);
+    RUN_UNTIL(w.loop, f.is_there);
+    CHECK_EQ_U64(f.len, 1);
+    f = (struct found){0};
+    peers_find_name(a.peers, hex_of(&h), 3600 * 1000, on_found, &f);
     RUN_UNTIL(w.loop, f.is_there);
     CHECK_EQ_U64(f.len, 1);
     b.peers->find.answers_len = 0;

@@ -3,8 +3,6 @@
 
 #include <sqlite3.h>
 
-#include "store/versions.h"
-
 struct found {
     bool is_there;
     enum err e;
@@ -179,21 +177,6 @@ static size_t count_listed(struct fixture *f, const char *name)
     return found.len;
 }
 
-static void on_removal(const struct store_seen *removed, void *arg)
-{
-    *(struct found *)arg =
-        (struct found){.is_there = true, .len = removed != NULL};
-}
-
-static size_t count_removed(struct fixture *f, const char *name)
-{
-    struct found found = {0};
-
-    store_get_removed(f->store, name, on_removal, &found);
-    WAIT_UNTIL(f, found.is_there);
-    return found.len;
-}
-
 TEST(names, only_those_of_downloads_are_limited)
 {
     struct fixture f;
@@ -206,24 +189,6 @@ TEST(names, only_those_of_downloads_are_limited)
     add_many(&f, &h, "download", true);
     CHECK_EQ_U64(count_many(&f, "own", count_listed), MANY);
     CHECK_EQ_U64(count_many(&f, "download", count_listed), 64);
-    fixture_close(&f);
-}
-
-TEST(names, all_own_ones_count_as_removed_with_their_blob)
-{
-    struct answer a = {0};
-    struct fixture f;
-    struct hash h;
-
-    fixture_open(&f);
-    h = add_named(&f, "first", 10);
-    add_many(&f, &h, "own", false);
-    add_many(&f, &h, "download", true);
-    store_delete(f.store, &h, false, got_done, &a);
-    wait_for(&f, &a);
-    CHECK_OK(a.e);
-    CHECK_EQ_U64(count_many(&f, "own", count_removed), MANY);
-    CHECK_EQ_U64(count_many(&f, "download", count_removed), 0);
     fixture_close(&f);
 }
 

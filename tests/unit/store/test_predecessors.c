@@ -3,6 +3,7 @@
 
 #include "store/list.h"
 #include "store/named/predecessors.h"
+#include "store/named/requests.h"
 
 #define LARGE (PREDECESSOR_MIN_BYTES + 1)
 
@@ -88,7 +89,7 @@ TEST(predecessors, a_file_gets_the_newest_large_blob_of_its_name_or_tag)
     of.name = "disk";
     check_older(&of, &second, 1);
     of.tag = of.name = NULL;
-    store_set_seen(f.store, "disk", &(struct store_seen){.hash = of.hash});
+    store_note_request(f.store, &of.hash, "disk");
     /* That write reports no end, but writes are committed in order. */
     CHECK_OK(set_tag(&f, "stable", &first));
     check_older(&of, &second, 1);

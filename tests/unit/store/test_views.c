@@ -10,8 +10,8 @@
 #include "store/named/inventory.h"
 #include "store/named/named.h"
 #include "store/named/predecessors.h"
+#include "store/named/requests.h"
 #include "store/store_int.h"
-#include "store/versions.h"
 #include "store/views/changes.h"
 #include "views_reference.h"
 
@@ -135,18 +135,15 @@ static void run_step(struct fixture *f, store_step_fn *step, void *arg)
     await_idle(f);
 }
 
-#define SEARCHES 72    /* every list, key, direction and state */
-#define SEARCH_LISTS 3 /* files, blobs and current files */
+#define SEARCHES 48    /* every list, key, direction and state */
+#define SEARCH_LISTS 2 /* files and blobs */
 
 static struct store_search make_search(unsigned n, struct store_totals *totals)
 {
-    static struct store_version versions[5];
     unsigned list = n % SEARCH_LISTS, rest = n / SEARCH_LISTS;
 
     return (struct store_search){.is_named = list != 1,
                                  .totals = list != 1 ? totals : NULL,
-                                 .versions = list == 2 ? versions : NULL,
-                                 .which = STORE_CURRENT,
                                  .is_descending = rest % 2 == 0,
                                  .sort = (enum store_sort)(rest / 2 % 4),
                                  .state = (enum store_state)(rest / 8),
@@ -214,9 +211,7 @@ static void check_list(struct fixture *f, sqlite3 *sql, unsigned n,
     struct store_totals t = {0};
     struct store_search q = make_search(n, &t);
     const char *order = q.is_descending ? "DESC" : "ASC";
-    const char *list = q.versions != NULL ? "current_files"
-                       : q.is_named       ? "all_files"
-                                          : "all_blobs";
+    const char *list = q.is_named ? "all_files" : "all_blobs";
     sqlite3_stmt *st = prepare_query(
         sql,
         "SELECT hash FROM %s WHERE %s AND (%d OR has_x) ORDER BY %s %s, 1 %s",
@@ -357,7 +352,7 @@ static enum err change_rows(struct db *db, void *arg)
     case 5:
         return tag_row_delete(db, name, &tag, &(bool){0});
     case 6:
-        return version_delete_name(db, h, name);
+        return name_row_delete(db, h, name);
     default:
         return name_row_add(db, h, &bytes, pick(50));
     }
@@ -524,8 +519,6 @@ enum {
     COST_COLLECTIONS,
     COST_REASONS,
     COST_DELTA_BASE,
-    COST_NAME,
-    COST_SHADOWED,
     COSTS
 };
 
@@ -543,11 +536,6 @@ static void send_request(struct fixture *f, unsigned n)
         await_success(f, &r.answer);
         q.cursor = r.answer.more ? r.cursor : NULL;
         q.is_descending = !q.is_descending;
-        store_find(f->store, &q, on_page, &r);
-    } else if (n == COST_NAME || n == COST_SHADOWED) {
-        q = make_search(2, &totals);
-        q.name = n == COST_NAME ? "file 1" : NULL;
-        q.which = n == COST_NAME ? STORE_ALL_VERSIONS : STORE_SHADOWED;
         store_find(f->store, &q, on_page, &r);
     } else if (n == COST_USAGE) {
         store_get_usage(f->store, on_usage, &r);

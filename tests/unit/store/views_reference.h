@@ -34,22 +34,6 @@ static const char reference_views[] =
     " FROM described WHERE owner <> 1 AND (owner <> 3 OR has_children OR "
     "  coalesce(name, tag, request) IS NOT NULL);"
 
-    /* A blob's description counts only if it has no file name. */
-    "CREATE TEMP VIEW ranked AS SELECT *, row_number() OVER (PARTITION BY name "
-    " ORDER BY kind DESC, ms DESC, hash) AS place FROM "
-    " (SELECT hash, name, 2 AS kind, 0 AS ms FROM tags "
-    "  UNION SELECT hash, name || '', 1, added_ms FROM names "
-    "  UNION SELECT hash, coalesce(summary_name, nullif(request, '')) || '', 0, "
-    "  added_ms FROM described WHERE name IS NULL AND "
-    "  hash IN (SELECT hash FROM all_files)) WHERE name IS NOT NULL;"
-
-    "CREATE TEMP VIEW current_files AS SELECT hash, added_ms, single, files, "
-    " size, complete, has_x, lower(shown) AS name FROM all_files JOIN "
-    " (SELECT hash, name AS shown, row_number() OVER (PARTITION BY hash ORDER BY "
-    "  kind = 1 DESC, kind DESC, ms DESC, name) AS choice FROM ranked "
-    "  WHERE (name, hash) IN (SELECT name, hash FROM ranked WHERE place = 1)) "
-    " USING (hash) WHERE choice = 1;"
-
     "CREATE TEMP VIEW files_by_owner AS SELECT child, owner "
     " FROM children JOIN blobs ON hash = parent;"
 

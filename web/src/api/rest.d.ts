@@ -123,7 +123,7 @@ declare namespace Rest {
   type Settings = { "items": (Setting)[]; "next": Next; "trouble": string | null };
   type Setting = { "name": string; "type": "bool" | "int" | "size" | "duration" | "choice" | "text" | "addresses" | "list"; "value": boolean | number | string | (string)[]; "text": string; "default": string; "source": "default" | "cluster" | "file" | "env" | "flag"; "where": string | null; "next": string | null; "help": string; "allowed": string; "shareable": boolean; "needs_restart": boolean };
   type BlobState = "complete" | "partial";
-  type File = { "hash": Hash; "name": string | null; "kind": "file" | "folder"; "format": Format; "size": number | null; "files": number | null; "held_bytes": Bytes; "allocated_bytes": Bytes; "state": BlobState; "cached": boolean; "listed": boolean; "current"?: boolean; "tags": (TagName)[]; "added": Time; "content": null | Hash; "image": string | null; "shared_until": string | null; "part_of": PartOf; "holders"?: ({ "id": NodeId; "name": string })[]; "missing"?: Missing };
+  type File = { "hash": Hash; "name": string | null; "kind": "file" | "folder"; "format": Format; "size": number | null; "files": number | null; "held_bytes": Bytes; "allocated_bytes": Bytes; "state": BlobState; "cached": boolean; "listed": boolean; "tags": (TagName)[]; "added": Time; "content": null | Hash; "image": string | null; "shared_until": string | null; "part_of": PartOf; "holders"?: ({ "id": NodeId; "name": string })[]; "missing"?: Missing };
   type FileTotal = { "items": number; "folders": number; "files": number; "bytes": Bytes };
   type PartOf = { "hash": Hash; "name": string | null } | null;
   type FolderEntry = { "name": string; "path"?: string; "path_b64"?: string; "kind": "file" | "folder" | "link"; "size": number | null; "files": number; "held": boolean; "hash"?: Hash; "target"?: string; "target_b64"?: string };
@@ -143,7 +143,6 @@ declare namespace Rest {
   type Storage = { "used": Bytes; "allocated": Bytes; "free": Bytes; "quota": Bytes; "min_free": Bytes; "disk": Bytes; "blobs": StoragePart; "by": { "kept": StoragePart; "cache": StoragePart; "documents": StoragePart; "collections": StoragePart; "partial": StoragePart }; "uploads"?: { "count": number; "allocated": Bytes }; "in_use": { "cache": Bytes; "partial": Bytes } };
   type PruneRequest = { "dry_run"?: boolean; "untagged"?: boolean; "superseded"?: boolean; "fold"?: boolean };
   type Pruned = { "blobs": number; "bytes": Bytes; "allocated"?: Bytes; "items": (Blob)[] };
-  type NameVersion = { "state": "current" | "incomplete" | "owner_offline" | "removed"; "owner": NameOwner | null; "added": Time | null; "age_s": number | null; "others": (NameOwner)[]; "replaces"?: { "owner": NameOwner; "hash": Hash }; "newer"?: { "owner": NameOwner; "hash": Hash } };
   type KeysCopy = { "id": NodeId; "name": string; "revision": number };
   type Site = { "name": string; "members": number; "voters": number; "loses_majority": boolean; "lost_images": SiteContent; "lost_configs": SiteContent };
   type SiteContent = { "count": number; "names": (string)[] };
