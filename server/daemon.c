@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <systemd/sd-daemon.h>
 
 #include "base/disk_monitor.h"
 #include "base/log.h"
@@ -16,6 +17,7 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/cluster/node_names.h"
+#include "server/api/files/name_import.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
@@ -104,6 +106,7 @@ static void on_tick(struct timer *t, void *arg)
     if (d->ticks % TICKS_PER_CACHE_MEASURE == TICKS_PER_SECOND)
         store_measure_cache(d->node->store, NULL, NULL);
     file_list_tick(d->files);
+    name_import_tick(d->name_import);
     begun_downloads_tick(d->downloads);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
@@ -188,6 +191,18 @@ static const struct fleet_listener fleet_listener = {
     .rollout_news = on_rollout_news,
 };
 
+/* Otherwise systemd would kill a node whose import makes progress, but takes longer than TimeoutStartSec. */
+static void extend_start(void)
+{
+    static uint64_t next_ms;
+
+    if (clock_mono_ms() < next_ms)
+        return;
+    next_ms = clock_mono_ms() + 1000;
+    (void)sd_notify(0, "EXTEND_TIMEOUT_USEC=90000000\n"
+                       "STATUS=importing the names of files");
+}
+
 enum err daemon_new(const struct config *config, struct daemon **out,
                     struct errmsg *em)
 {
@@ -217,6 +232,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         migrate_member_list(d->node);
     if (e == ERR_OK)
         e = file_list_new(d->node, &d->files);
+    if (e == ERR_OK)
+        e = name_import_new(d->node, d->files, extend_start, &d->name_import);
     if (e == ERR_OK)
         e = log_exchanges_new(d->node, &d->log_exchanges);
     if (e == ERR_OK)
@@ -502,6 +519,7 @@ void daemon_free(struct daemon *d)
     shipper_free(d->shipper);
     log_exchanges_free(d->log_exchanges);
     stop_stage_set("the list of files");
+    name_import_close(d->name_import);
     file_list_close(d->files);
     fleet_close(d->fleet);
 
@@ -526,6 +544,7 @@ void daemon_free(struct daemon *d)
     iroh_sockets_free(d->iroh_sockets);
     tunnels_free(d->tunnels);
     own_log_close(d->log);
+    name_import_free(d->name_import);
     file_list_free(d->files);
     node_close(d->node);
     resumables_free(d->uploads);

@@ -29,6 +29,7 @@ struct daemon {
     /* Set by daemon_new(). */
     struct node *node;
     struct cluster_files *files;
+    struct name_import *name_import;
     struct fleet *fleet; /* see fleet/modules.h */
     struct http_job_queue *jobs;
     struct events *events;

@@ -268,7 +268,10 @@ static const char version_8[] =
     "CREATE INDEX blobs_cached ON blobs (former, used_ms) WHERE owner = 3;"
     "DROP INDEX blobs_cached_by_uses;"
     "CREATE INDEX blobs_cached_by_uses ON blobs (former, uses, used_ms)"
-    " WHERE owner = 3;";
+    " WHERE owner = 3;"
+    "INSERT INTO meta SELECT 'files_import', x''" /* file_list/old_names.h */
+    " WHERE EXISTS (SELECT 1 FROM names) OR EXISTS (SELECT 1 FROM tags) OR"
+    " EXISTS (SELECT 1 FROM meta WHERE name > 'seen:' AND name < 'seen;');";
 /* clang-format on */
 
 static const char *const versions[] = {version_1, version_2, version_3,

@@ -98,6 +98,8 @@ struct file_list_listener {
 };
 void file_list_listen(struct cluster_files *f, struct file_list_listener *l);
 void file_list_unlisten(struct file_list_listener *l);
+/* Call each listener's `replaced`, after entries were written directly into the store. */
+void file_list_report_replacement(struct cluster_files *f);
 
 /* The home for the requests of store/file_list. 0: the node has no list, or the list is moving. */
 int64_t file_list_home(const struct cluster_files *f);

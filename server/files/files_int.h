@@ -39,7 +39,6 @@ bool file_list_is_full_member(const struct cluster_files *f,
 
 void file_list_report_change(struct cluster_files *f,
                              const struct file_entry *entry);
-void file_list_report_replacement(struct cluster_files *f);
 
 /* file_list_page() for a write, which needs no response. */
 void file_list_page_for_write(struct cluster_files *f,

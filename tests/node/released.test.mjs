@@ -215,5 +215,5 @@ test('the first start converts the data of 0.1.0 to the current layout', async (
   const layout = () => readFileSync(join(dir, 'firn.db')).readUInt32BE(60);
   assert.equal(layout(), 4);
   await (await Firnd.start(t, { dir, cluster: '' })).stop();
-  assert.equal(layout(), 7);
+  assert.equal(layout(), 8);
 });

@@ -326,7 +326,7 @@ static enum err write_entry(struct db *db, enum err content, void *arg)
         e = find_entry(db, w->entry.name, &stored, &old);
     if (e == ERR_OK)
         e = check_write(op, db, old);
-    if (e == ERR_OK)
+    if (e == ERR_OK && !op->is_import)
         e = check_content(db, &w->entry, content);
     if (e != ERR_OK)
         return e;
@@ -346,7 +346,7 @@ static enum err write_entry(struct db *db, enum err content, void *arg)
                : e;
 }
 
-static enum err write_tombstone(struct db *db, void *arg)
+static enum err write_at_once(struct db *db, void *arg)
 {
     return write_entry(db, ERR_OK, arg);
 }
@@ -463,8 +463,8 @@ void store_files_write(struct store *s, struct file_put *w, store_done_fn *done,
     assert(file_name_fault(slice_of_string(w->entry.name)) == NULL);
     op.write = w;
     op.is_import = w->entry.version != 0;
-    if (w->entry.kind == FILE_DELETED)
-        store_step_copy(s, STORE_WRITE, write_tombstone, end_change, &op,
+    if (w->entry.kind == FILE_DELETED || op.is_import)
+        store_step_copy(s, STORE_WRITE, write_at_once, end_change, &op,
                         sizeof op);
     else
         start_with_content(&op, &w->entry, write_entry);

@@ -90,7 +90,7 @@ struct file_put {
     int64_t home;
     /* A tombstone, or complete local content. If `version` is 0, the write sets it and `time_ms`.
      * Otherwise the write is an import, which fails with ERR_EXISTS unless it is the newest entry, and
-     * ignores folders and tags. */
+     * ignores folders and tags. Its content may be damaged, but must not be new. */
     struct file_entry entry;
     /* The name's newest entry on the other members; it counts even if the store could not take it.
      * May be NULL. */

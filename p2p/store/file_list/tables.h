@@ -42,5 +42,8 @@ ERR_RESULT enum err file_row_keep_as_blob(struct db *db,
 /* Update the mark that places a blob among the last to be evicted. */
 ERR_RESULT enum err file_former_mark(struct db *db, const struct hash *h);
 
+/* [any] The version of an import at the present time; see FILE_IMPORTS_END. Defined in upkeep.c. */
+uint64_t file_rank_of_import(void);
+
 /* Compute db->tally.files from the tables. */
 ERR_RESULT enum err file_tables_count(struct db *db);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "store/file_list/old_names.h"
 #include "store/file_list/tables.h"
 #include "store/store_int.h"
 
@@ -25,7 +26,7 @@ static void end_upkeep(enum err e, void *arg)
     u->done(e == ERR_OK && u->has_more ? ERR_AGAIN : e, u->arg);
 }
 
-static uint64_t rank_of_import(void)
+uint64_t file_rank_of_import(void)
 {
     return sub_or_zero(FILE_IMPORTS_END, max_u64(clock_wall_ms(), 1));
 }
@@ -48,12 +49,13 @@ static enum err turn_rows_into_imports(struct db *db,
                                        const struct node_id *self)
 {
     char id[NODE_ID_HEX_SIZE], sql[192];
+    enum err e = db_meta_set(db, OLD_NAMES_JOINED_META, 1);
 
     node_id_hex(self, id);
     snprintf(sql, sizeof sql,
              "UPDATE file_rows SET version = %" PRIu64 ", writer = x'%s'",
-             rank_of_import(), id);
-    return db_exec(db, sql, NULL);
+             file_rank_of_import(), id);
+    return e == ERR_OK ? db_exec(db, sql, NULL) : e;
 }
 
 static enum err move_list(struct db *db, void *arg)
@@ -88,7 +90,7 @@ void store_files_move(struct store *s, int64_t home, enum file_move how,
 static enum err demote_entries(struct db *db, void *arg)
 {
     static const char *const tables[] = {"file_entries", "file_rows"};
-    const uint64_t now_ms = clock_wall_ms(), rank = rank_of_import();
+    const uint64_t now_ms = clock_wall_ms(), rank = file_rank_of_import();
     enum err e = ERR_OK;
     char sql[192];
 
