@@ -37,6 +37,8 @@ servers:
 # The API explorer lists the tags in this order. It asks for confirmation before it sends a DELETE, or an
 # operation that has `x-destructive: true`.
 tags:
+  - name: files
+    description: The cluster's files and folders, by name
   - name: blobs
     description: Content addressed by hash
   - name: docs
@@ -450,7 +452,7 @@ paths:
       tags: [events]
       summary: All changes, as server-sent events or by long poll
       description: |
-        Events about blobs, tags and transfers are sent only to a caller with `blobs:read`, and
+        Events about files, blobs, tags and transfers are sent only to a caller with `blobs:read`, and
         events about documents only to one with `docs:read`. The types `image`, `channel` and
         `replicas` need `images:read`. The node closes the connection when the login ends.
 
@@ -462,6 +464,7 @@ paths:
         | `blob_state` | the same fields, for a blob that became complete, or became partial because of damage |
         | `blob_removed` | `{"hash"}`, and `file_name` if the blob had one |
         | `tag` | `{"name","hash"}`; `hash` is null if the tag was removed |
+        | `file` | `news` (`written` or `deleted`), `deleted` and the fields of `FileEntry`. For a deletion, `writer` and `time` describe the deletion, and the other fields except `name` are null |
         | `transfer` | the transfer, on every change, and at least four times a second while it receives bytes |
         | `peer` | `{"news","id","name","kind","state","reason"}`; `news` is `discovered`, `state`, `banned`, `unbanned`, `addresses`, `member` (it proved that it knows the cluster's secret) or `forgotten` |
         | `discovery` | `{"source","state","error"}`: the state of a source changed, or it had a failure |
@@ -480,7 +483,7 @@ paths:
         | `request_failed` | `{"news","request_id","operation","method","route","status","code","forwarded_by"}` with `news` `failed`; the log has the details under `request_id`. `code` is null if another node sent the error |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
 
-        Each member reports images, channels, replicas, members and services, whichever node made the change.
+        Each member reports files, images, channels, replicas, members and services, whichever node made the change.
         Beyond 200 events of one of these types in a second, or 50 failed requests in ten seconds, the
         node sends `{"news":"many","count"}` instead: read the lists again. `count` is null if the
         node has changed clusters.
@@ -1366,21 +1369,41 @@ paths:
     get:
       operationId: listFiles
       security: [{token: ["blobs:read"]}]
-      tags: [blobs]
-      summary: List the files and folders on this node
+      tags: [files]
+      summary: List the files and folders of the cluster
       description: |
-        One item for each file or folder, with its name and the total size of its files. The list
-        omits the files inside folders, document values, and cached blobs without a name or tag,
-        unless a client has downloaded them with `fetch=peers`.
+        One item for each name, in the order of bytes. The node first queries the other full members,
+        as for `getFile`. A page of a search can have fewer items than `limit`, although `next` is set.
+
+        With `here=true`, the response instead describes what this node stores, with items of the
+        schema `File`. That list omits the files inside folders, document values, and cached blobs
+        without a name or tag, unless a client has downloaded them with `fetch=peers`. Only that list
+        takes `sort`, `order`, `state`, `hashes` and `holders`, and it takes no `prefix`, `delimiter`,
+        `former` or `local`.
       parameters:
+        - {name: prefix, in: query, description: Only names that begin with these bytes., schema: {type: string, maxLength: 1000}, example: models/}
+        - name: delimiter
+          in: query
+          description: |
+            The names that have a further slash after `prefix` appear once, as an item of the kind
+            `prefix` that ends with that slash.
+          schema: {type: string, enum: [/]}
+        - name: former
+          in: query
+          description: |
+            List the versions that were replaced or deleted in the last seven days, by name and then
+            newest first. Their content is cache, and may have been evicted. A consumer refuses this
+            parameter, and it cannot be combined with `delimiter`.
+          schema: {type: boolean, default: false}
+        - {$ref: "#/components/parameters/LocalList"}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
         - {name: here, in: query, description: List what this node stores., schema: {type: boolean, default: false}}
         - name: q
           in: query
           description: |
-            Only items whose name or tag contains this string (case-insensitive), or whose hash
-            begins with it.
+            Only names that contain this string after `prefix` (case-insensitive). With `here=true`,
+            a tag or the beginning of a hash matches too.
           schema: {type: string, maxLength: 255}
           example: photos
         - name: sort
@@ -1413,16 +1436,204 @@ paths:
                 type: object
                 required: [items, next]
                 properties:
-                  items: {type: array, items: {$ref: "#/components/schemas/File"}}
+                  items:
+                    type: array
+                    items:
+                      anyOf:
+                        - {$ref: "#/components/schemas/FileEntry"}
+                        - {$ref: "#/components/schemas/FilePrefix"}
+                        - {$ref: "#/components/schemas/File"}
                   next: {$ref: "#/components/schemas/Next"}
-                  total: {$ref: "#/components/schemas/FileTotal"}
+                  total: {$ref: "#/components/schemas/FileTotal", description: "Only with `here=true`."}
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
-                  - {hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, name: photos, kind: folder, format: hash_seq, size: 339738624, files: 41, held_bytes: 339738624, allocated_bytes: 339738624, state: complete, cached: false, listed: true, tags: [], added: "2026-11-20T10:11:12.345Z", content: null, image: null, shared_until: null, part_of: null}
+                  - {name: models/llama.bin, hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: file, size: 339738624, mode: "0644", mtime: null, file_name: null, writer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, writer_name: atlas, time: "2026-11-20T10:11:12.345Z"}
                 next: null
-                total: {items: 1, folders: 1, files: 41, bytes: 339738624}
         "400": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/files/{name}:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: |
+          The name, as percent-encoded bytes. `/` may be encoded or not, and `+` is literal. A name has
+          at most 1,000 bytes, and no NUL, empty segment, `.` or `..`. For a read, a path inside a
+          folder may follow the folder's name. It begins below the folder's top directory, if the
+          folder has exactly one.
+        schema: {type: string}
+        example: models/llama.bin
+    get:
+      operationId: getFile
+      security: [{token: ["blobs:read"]}]
+      tags: [files]
+      summary: Download a file, a folder, or a part of a folder
+      description: |
+        The node queries the other full members for up to two seconds, and responds with the newest
+        version that any of them knows. It fetches missing content, and never substitutes an older
+        version. The status is `503` if no member has the content (`file_unavailable`), if none of at
+        least two other permanent full members responds (`list_unavailable`), or if the version is
+        dated over ten minutes ahead (`file_clock`).
+
+        A file is streamed while it is fetched, with ranges and encodings as for `getBlob`. `HEAD` and
+        `304` fetch nothing. A folder, or a directory in it, is an archive as for `getCollection`, which
+        begins when its files are on this node. Only the folder's index and the requested files are fetched.
+
+        The `ETag` is the hash of the file, or of the complete folder. A later range without `If-Range`
+        gets the version from which the same client has last read the first byte. In a cluster, a range
+        without an end fails with `name_moved` instead, if that version is no longer current.
+      parameters:
+        - name: format
+          in: query
+          description: |
+            | Value | Response |
+            |---|---|
+            | `tar`, `zip` | an archive of a folder or directory; `tar` is the default |
+            | `json` | one level of a folder or directory, as for `listFolderEntries`, with `cursor`, `limit` and `q` |
+            | `entry` | the item of the file or of the enclosing folder, with `path`. Nothing is fetched, and `path` is not checked |
+          schema: {type: string, enum: [tar, zip, json, entry]}
+        - {$ref: "#/components/parameters/LocalList"}
+        - {name: owner, in: query, description: "The name or id of a member, which must respond (`list_unavailable`) and must have written the current version (`wrong_owner`).", schema: {type: string}}
+        - name: timeout
+          in: query
+          description: |
+            For a file, the seconds to wait for the first byte and for each later part; the default
+            is 30. For an archive, the seconds to wait for all files; the default is one day.
+          schema: {type: number, minimum: 0.1, maximum: 3600}
+        - name: download
+          in: query
+          description: File name under which browsers save the content. If empty, the file's own name is used.
+          schema: {type: string, maxLength: 255}
+        - {$ref: "#/components/parameters/Unsafe"}
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Limit"}
+        - {name: q, in: query, description: "With `format=json`, as for `listFolderEntries`.", schema: {type: string, maxLength: 255}}
+        - {name: Range, in: header, schema: {type: string}, example: bytes=0-99}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/Continued"}
+      responses:
+        "200":
+          description: The content, the item, or one page of a directory.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            ETag: {description: "Absent for `format=json`.", schema: {type: string}}
+            Link: {$ref: "#/components/headers/Link"}
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+            application/x-tar: {schema: {type: string, format: binary}}
+            application/zip: {schema: {type: string, format: binary}}
+            application/json:
+              schema:
+                anyOf:
+                  - {$ref: "#/components/schemas/FileEntry"}
+                  - {$ref: "#/components/schemas/FolderLevel"}
+              example: {name: models/llama.bin, hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: file, size: 339738624, mode: "0644", mtime: null, file_name: null, writer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, writer_name: atlas, time: "2026-11-20T10:11:12.345Z", path: null}
+        "206":
+          description: The requested ranges.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            ETag: {$ref: "#/components/headers/ETag"}
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+            multipart/byteranges: {schema: {type: string, format: binary}}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "416": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: putFile
+      security: [{token: ["blobs:write"]}]
+      tags: [files]
+      summary: Store a file or folder under a name
+      description: |
+        The content replaces the name's current version in the whole cluster. The node responds when
+        the content and its entry are on its own disk. After a failure, the previous version stays current.
+        `curl -T FILE .../files/DIR/` appends the file's name to the URL.
+
+        The body is the content, in any encoding of `putBlob`. Resumable, delta and batched uploads first
+        store the content with `keep=cache`, and then name it with `hash`.
+
+        A name inside a folder, and a folder above other names, are refused with `folder_conflict`.
+        Conditions compare the hash, and are atomic only among the requests to one node. If a body has more
+        than 1 MiB or an unknown size, the node sends a foreseeable refusal before it reads the body.
+      parameters:
+        - name: format
+          in: query
+          description: "The body is an archive as for `putCollection`, and becomes a folder."
+          schema: {type: string, enum: [tar]}
+        - {name: times, in: query, description: "With `format=tar`, keep modification times.", schema: {type: boolean, default: false}}
+        - name: hash
+          in: query
+          description: |
+            Name existing content; the request has no body. If this node lacks the content, it fetches
+            it from other members, which also needs the scope `blobs:read`. A collection whose only entry
+            is a top-level file becomes that file, with its mode and time, unless `kind` is `folder`.
+          schema: {$ref: "#/components/schemas/Hash"}
+        - {name: kind, in: query, description: "With `hash` or `dry_run`: what the content must be.", schema: {type: string, enum: [file, folder]}}
+        - {name: mode, in: query, description: "Permission bits, which `firn get` applies under its umask.", schema: {$ref: "#/components/schemas/EntryMode"}}
+        - {name: mtime, in: query, description: The modification time., schema: {type: string, format: date-time}}
+        - {name: file_name, in: query, description: "The name that `firn get` and browsers give the file, instead of the last segment of the name.", schema: {type: string, maxLength: 255}}
+        - {$ref: "#/components/parameters/OnlyOwn"}
+        - name: dry_run
+          in: query
+          description: |
+            Write nothing; the request has no body. The response is `204`, or the refusal that a write of
+            new content would get.
+          schema: {type: boolean, default: false}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: false
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+          application/vnd.firn.sparse: {schema: {type: string, format: binary}}
+          application/x-tar: {schema: {type: string, format: binary}}
+      responses:
+        "200": {$ref: "#/components/responses/FileWritten"}
+        "201": {$ref: "#/components/responses/FileWritten"}
+        "204":
+          description: The dry run has found no objection.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteFile
+      security: [{token: ["blobs:write"]}]
+      tags: [files]
+      summary: Delete a name in the whole cluster
+      description: |
+        The content becomes cache, which is evicted last for a week. `putFile` with its `hash` restores it.
+      parameters:
+        - {$ref: "#/components/parameters/OnlyOwn"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "200":
+          description: The version that was deleted.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/FileEntry"}
+              example: {name: models/llama.bin, hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: file, size: 339738624, mode: "0644", mtime: null, file_name: null, writer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, writer_name: atlas, time: "2026-11-20T10:11:12.345Z"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/blobs/{hash}/file:
     parameters:
@@ -1507,24 +1718,7 @@ paths:
             Link: {$ref: "#/components/headers/Link"}
           content:
             application/json:
-              schema:
-                type: object
-                required: [items, next, total]
-                properties:
-                  root: {type: string, description: "The folder that contains all entries, or an empty string."}
-                  root_b64: {type: string}
-                  path: {type: string}
-                  path_b64: {type: string}
-                  items: {type: array, items: {$ref: "#/components/schemas/FolderEntry"}}
-                  next: {$ref: "#/components/schemas/Next"}
-                  total:
-                    type: object
-                    description: Sums over all pages.
-                    required: [items, files, bytes]
-                    properties:
-                      items: {type: integer, format: int64, minimum: 0}
-                      files: {type: integer, format: int64, minimum: 0, description: "All files, including those in folders."}
-                      bytes: {type: [integer, "null"], format: int64, minimum: 0, description: Null while a size is unknown. It may also be null after the first page.}
+              schema: {$ref: "#/components/schemas/FolderLevel"}
               example:
                 root: photos
                 path: photos
@@ -7626,6 +7820,18 @@ components:
       in: query
       description: Query the linked nodes for up to 2 seconds, and add `holders` to each item. `limit` must then be at most 100.
       schema: {type: boolean, default: false}
+    LocalList:
+      name: local
+      in: query
+      description: Use only this node's list of files, which may be outdated. A consumer has none.
+      schema: {type: boolean, default: false}
+    OnlyOwn:
+      name: only_own
+      in: query
+      description: |
+        Fail with `foreign_file` if another permanent member wrote the current version, unless the request
+        stores the same content.
+      schema: {type: boolean, default: false}
     Unsafe:
       name: unsafe
       in: query
@@ -7797,6 +8003,15 @@ components:
         application/octet-stream: {schema: {type: string, format: binary}}
         application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
+    FileWritten:
+      description: The file is on disk. The status is `201` if the name is new.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        ETag: {$ref: "#/components/headers/ETag"}
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/FileWritten"}
+          example: {name: models/llama.bin, hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: file, size: 339738624, mode: "0644", mtime: null, file_name: null, writer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, writer_name: atlas, time: "2026-11-20T10:11:12.345Z", previous: null, created: true}
     BaseListing:
       description: The listing, as `docs/internals/protocol.md` specifies it under "Delta uploads".
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
@@ -9535,6 +9750,82 @@ components:
               id: {$ref: "#/components/schemas/NodeId"}
               name: {type: string, description: Empty if unknown.}
         missing: {$ref: "#/components/schemas/Missing"}
+    FileEntry:
+      type: object
+      description: A version of a name in the cluster's list of files.
+      required: [name, hash, kind, size, mode, mtime, file_name, writer, writer_name, time]
+      properties:
+        name: {type: string, description: "Bytes that are not UTF-8 appear as U+FFFD."}
+        name_b64: {type: string, description: "The exact bytes in base64url, only if they are not UTF-8. So are the other fields that end with `_b64`."}
+        hash: {$ref: "#/components/schemas/Hash", description: "Of the blob, or of the collection."}
+        kind: {type: string, enum: [file, folder]}
+        size: {$ref: "#/components/schemas/Bytes", description: "Of a folder, the sum of its files."}
+        mode: {type: [string, "null"], pattern: "^0[0-7]{3}$", description: Permission bits in octal digits.}
+        mtime: {type: [string, "null"], format: date-time}
+        file_name: {type: [string, "null"], description: "The name that `firn get` and browsers give the file."}
+        file_name_b64: {type: string}
+        writer: {$ref: "#/components/schemas/NodeId"}
+        writer_name: {type: [string, "null"]}
+        time: {$ref: "#/components/schemas/Time", description: "Of the write, by the writer's clock."}
+        ended: {$ref: "#/components/schemas/Time", description: "With `former=true`: when this node learned of the replacement or deletion."}
+        path: {type: [string, "null"], description: "With `format=entry`: the requested path inside the folder."}
+        path_b64: {type: string}
+    FileWritten:
+      type: object
+      description: The fields of `FileEntry`, and the outcome of the write.
+      required: [name, hash, kind, size, mode, mtime, file_name, writer, writer_name, time, previous]
+      properties:
+        name: {type: string, description: "Bytes that are not UTF-8 appear as U+FFFD."}
+        name_b64: {type: string, description: "The exact bytes in base64url, only if they are not UTF-8. So are the other fields that end with `_b64`."}
+        hash: {$ref: "#/components/schemas/Hash", description: "Of the blob, or of the collection."}
+        kind: {type: string, enum: [file, folder]}
+        size: {$ref: "#/components/schemas/Bytes", description: "Of a folder, the sum of its files."}
+        mode: {type: [string, "null"], pattern: "^0[0-7]{3}$", description: Permission bits in octal digits.}
+        mtime: {type: [string, "null"], format: date-time}
+        file_name: {type: [string, "null"], description: "The name that `firn get` and browsers give the file."}
+        file_name_b64: {type: string}
+        writer: {$ref: "#/components/schemas/NodeId"}
+        writer_name: {type: [string, "null"]}
+        time: {$ref: "#/components/schemas/Time", description: "Of the write, by the writer's clock."}
+        previous:
+          description: The version that was replaced.
+          anyOf: [{$ref: "#/components/schemas/FileEntry"}, {type: "null"}]
+        created: {type: boolean, description: "For a file in the body: this node did not have the content."}
+        skipped_count: {type: integer, format: int64, minimum: 0, description: "For `format=tar`, as for `putCollection`."}
+        skipped:
+          type: array
+          items:
+            type: object
+            required: [path, reason]
+            properties:
+              path: {type: string}
+              reason: {type: string}
+    FilePrefix:
+      type: object
+      description: Stands for all names that begin with `name`.
+      required: [name, kind]
+      properties:
+        name: {type: string}
+        name_b64: {type: string}
+        kind: {type: string, enum: [prefix]}
+    FolderLevel:
+      type: object
+      required: [items, next, total]
+      properties:
+        root: {type: string, description: "The folder that contains all entries, or an empty string."}
+        root_b64: {type: string}
+        path: {type: string}
+        path_b64: {type: string}
+        items: {type: array, items: {$ref: "#/components/schemas/FolderEntry"}}
+        next: {$ref: "#/components/schemas/Next"}
+        total:
+          type: object
+          description: Sums over all pages.
+          required: [items, files, bytes]
+          properties:
+            items: {type: integer, format: int64, minimum: 0}
+            files: {type: integer, format: int64, minimum: 0, description: "All files, including those in folders."}
+            bytes: {type: [integer, "null"], format: int64, minimum: 0, description: Null while a size is unknown. It may also be null after the first page.}
     FileTotal:
       type: object
       description: Sums over all matches. An unknown size counts as 0.
@@ -11211,6 +11502,7 @@ components:
           deprecated: true
           description: No problem has this field.
           items: {$ref: "#/components/schemas/DocKeyName"}
+        file: {$ref: "#/components/schemas/FileEntry", description: "The current version, for `foreign_file`."}
         key: {type: string, description: The key of the failed condition of a transaction.}
         revision: {type: integer, format: int64, description: "The current revision of `key`, or 0 if it does not exist."}
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
@@ -11225,7 +11517,7 @@ components:
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
         lines: {type: integer, format: int64, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
         written: {type: integer, format: int64, minimum: 0}
-        deleted: {type: integer, format: int64, minimum: 0}
+        deleted: {type: [integer, boolean], minimum: 0, description: "A number for a bulk write. For `file_not_found` of `/files`: the name has been deleted."}
         failed: {type: integer, format: int64, minimum: 0}
         errors: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/DocLineError"}}
     ProblemCode:

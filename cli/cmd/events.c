@@ -244,6 +244,7 @@ events_formatter_fn *events_find_formatter(const char *type)
         [EVENT_BLOB_STATE] = put_names,
         [EVENT_BLOB_REMOVED] = put_names,
         [EVENT_TAG] = put_names,
+        [EVENT_FILE] = put_names,
         [EVENT_TRANSFER] = put_progress,
         [EVENT_PEER] = put_peer,
         [EVENT_DISCOVERY] = put_fields,

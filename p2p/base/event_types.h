@@ -23,7 +23,8 @@
     X(CONFIG, "config")                                                        \
     X(REFUSAL, "refusal")                                                      \
     X(REQUEST_FAILED, "request_failed")                                        \
-    X(ROLLOUT, "rollout")
+    X(ROLLOUT, "rollout")                                                      \
+    X(FILE, "file")
 
 enum event_type {
 #define EVENT_ENUM(name, text) EVENT_##name,

@@ -15,11 +15,11 @@
 
 /* ---- on the loop --------------------------------------------------------*/
 
-static bool continues_download(const struct redirect_job *r,
+static bool continues_download(const struct followed_download *f,
                                const struct begun_download *d)
 {
-    return r->role == REDIRECT_RESUMES ||
-           (r->role == REDIRECT_READS_PART && !d->is_outdated);
+    return f->role == REDIRECT_RESUMES ||
+           (f->role == REDIRECT_READS_PART && !d->is_outdated);
 }
 
 static bool may_have_other_members(const struct node *n)
@@ -29,38 +29,39 @@ static bool may_have_other_members(const struct node *n)
 }
 
 /* The row must not expire while the client retries, or the client would get a mixture. */
-static enum err note_refusal(struct redirect_job *r,
-                             const struct begun_download *d)
+static enum err note_refusal(struct begun_downloads *all,
+                             struct followed_download *f,
+                             const struct begun_download *d, const char *target)
 {
-    struct begun_downloads *all = r->job.daemon->downloads;
     bool is_outdated = d->is_outdated;
     enum err e;
 
-    memcpy(r->remembered, d->target, sizeof r->remembered);
-    e = begun_downloads_begin(all, &r->download, r->remembered);
+    memcpy(f->remembered, d->target, sizeof f->remembered);
+    e = begun_downloads_begin(all, &f->id, f->remembered);
     if (is_outdated)
-        begun_downloads_inspect(all, &r->download, r->target);
+        begun_downloads_inspect(all, &f->id, target);
     return e;
 }
 
-static enum err follow_download(struct redirect_job *r)
+enum err download_follow(struct daemon *daemon, struct followed_download *f,
+                         char target[static DOWNLOAD_TARGET_SIZE])
 {
-    struct begun_downloads *all = r->job.daemon->downloads;
-    const struct begun_download *d = begun_downloads_find(all, &r->download);
+    struct begun_downloads *all = daemon->downloads;
+    const struct begun_download *d;
 
-    if (d == NULL && r->role == REDIRECT_RESUMES)
-        d = begun_downloads_find(all, &r->nameless);
-    if (d != NULL && r->role == REDIRECT_RESUMES &&
-        strcmp(d->target, r->target) != 0 &&
-        may_have_other_members(r->job.daemon->node))
-        return note_refusal(r, d);
-    if (d != NULL && continues_download(r, d))
-        memcpy(r->target, d->target, sizeof r->target);
-    if (r->role == REDIRECT_INSPECTS)
-        begun_downloads_inspect(all, &r->download, r->target);
-    return r->role == REDIRECT_BEGINS
-               ? begun_downloads_begin(all, &r->download, r->target)
-               : ERR_OK;
+    if (f->role == REDIRECT_BEGINS)
+        return begun_downloads_begin(all, &f->id, target);
+    d = begun_downloads_find(all, &f->id);
+    if (d == NULL && f->role == REDIRECT_RESUMES)
+        d = begun_downloads_find(all, &f->nameless);
+    if (d != NULL && f->role == REDIRECT_RESUMES &&
+        strcmp(d->target, target) != 0 && may_have_other_members(daemon->node))
+        return note_refusal(all, f, d, target);
+    if (d != NULL && continues_download(f, d))
+        memcpy(target, d->target, DOWNLOAD_TARGET_SIZE);
+    if (f->role == REDIRECT_INSPECTS)
+        begun_downloads_inspect(all, &f->id, target);
+    return ERR_OK;
 }
 
 void redirect_finish(struct redirect_job *r, const char *fmt, ...)
@@ -72,7 +73,8 @@ void redirect_finish(struct redirect_job *r, const char *fmt, ...)
     va_start(args, fmt);
     vsnprintf(r->target, sizeof r->target, fmt, args);
     va_end(args);
-    job_finish(&r->job, follow_download(r));
+    job_finish(&r->job,
+               download_follow(r->job.daemon, &r->download, r->target));
 }
 
 /* ---- http ---------------------------------------------------------------*/
@@ -94,8 +96,8 @@ static enum redirect_role role_of(const struct call *c)
                                                           : REDIRECT_RESUMES;
 }
 
-static void identify_download(const struct call *c, const char *caller,
-                              struct hash *out)
+static void hash_download(const struct call *c, const char *caller,
+                          struct hash *out)
 {
     const char *agent = call_header(c, "User-Agent");
     char client[CALL_CLIENT_SIZE], text[URI_MAX + 1024];
@@ -107,15 +109,20 @@ static void identify_download(const struct call *c, const char *caller,
     hash_bytes(text, strlen(text), out);
 }
 
+void download_identify(const struct call *c, struct followed_download *out)
+{
+    out->role = role_of(c);
+    hash_download(c, c->caller.name, &out->id);
+    if (out->role == REDIRECT_RESUMES)
+        hash_download(c, "", &out->nameless);
+}
+
 void *redirect_job_new(struct call *c, size_t size, job_fn *run)
 {
     struct redirect_job *r = call_job(c, size, run, NULL);
 
-    if (r == NULL)
-        return NULL;
-    r->role = role_of(c);
-    identify_download(c, c->caller.name, &r->download);
-    identify_download(c, "", &r->nameless);
+    if (r != NULL)
+        download_identify(c, &r->download);
     return r;
 }
 
@@ -151,16 +158,16 @@ static enum err add_root(struct buf *out, const struct call *c)
     return e;
 }
 
-static void refuse_resumption(struct call *c, const char *path)
+void reply_name_moved(struct call *c, const struct followed_download *f,
+                      const char *target, const char *path)
 {
-    const struct redirect_job *r = c->job;
     const char *slash = path != NULL ? "/" : "";
 
     path = path != NULL ? path : "";
     reply_problem(c, PROBLEM_NAME_MOVED,
                   "this client's latest download from this node was " API_ROOT
                   "%s%s%s, but the name now means " API_ROOT "%s%s%s",
-                  r->remembered, slash, path, r->target, slash, path);
+                  f->remembered, slash, path, target, slash, path);
 }
 
 void reply_redirect(struct call *c, const char *path)
@@ -176,8 +183,8 @@ void reply_redirect_with(struct call *c, const char *path, const char *query)
     struct buf location;
     enum err e;
 
-    if (*r->remembered != '\0') {
-        refuse_resumption(c, path);
+    if (download_is_refused(&r->download)) {
+        reply_name_moved(c, &r->download, r->target, path);
         return;
     }
     buf_init(&location, URI_MAX);

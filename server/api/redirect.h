@@ -3,7 +3,8 @@
  * `curl -C -`, `wget -c` and each connection of aria2c request the name again, with a Range but
  * without If-Range. If the name has moved meanwhile, they would join the parts of two versions. The
  * node therefore remembers the target of each client's latest download from the first byte, and
- * sends that client's requests for later bytes to the same target.
+ * sends that client's requests for later bytes to the same target. /files follows the same rules, but serves
+ * the target itself.
  *
  * In a cluster, the client may have begun a later download on another member. A range without an
  * end is therefore refused if the remembered target is not the current one.
@@ -30,18 +31,39 @@ enum redirect_role {
     REDIRECT_RESUMES     /* a later range without an end */
 };
 
-/* Begins the struct of a handler's job. */
-struct redirect_job {
-    struct http_job job;
-    struct hash download; /* identifies the client and the requested path */
+/* A request as a step of its client's download. */
+struct followed_download {
+    struct hash id; /* identifies the client and the requested path */
     /* The same without the caller's name. Up to 0.9.0, a node without a password ignored tokens. */
     struct hash nameless;
     enum redirect_role role;
     /* ---- */
-    /* Below /api/v1/, encoded, and possibly with a query: "blobs/HASH". */
-    char target[DOWNLOAD_TARGET_SIZE];
     /* Not empty if the request is refused: the other target that it may continue. */
     char remembered[DOWNLOAD_TARGET_SIZE];
+};
+
+/* [http] */
+void download_identify(const struct call *c, struct followed_download *out);
+/* [loop] Replace the name's current `target` by that of the download that the request continues, or
+ * refuse the request. ERR_NOMEM */
+ERR_RESULT enum err download_follow(struct daemon *daemon,
+                                    struct followed_download *f,
+                                    char target[static DOWNLOAD_TARGET_SIZE]);
+static inline bool download_is_refused(const struct followed_download *f)
+{
+    return f->remembered[0] != '\0';
+}
+/* [http] Reply with that refusal. `path` follows both targets, and may be NULL. */
+void reply_name_moved(struct call *c, const struct followed_download *f,
+                      const char *target, const char *path);
+
+/* Begins the struct of a handler's job. */
+struct redirect_job {
+    struct http_job job;
+    struct followed_download download;
+    /* ---- */
+    /* Below /api/v1/, encoded, and possibly with a query: "blobs/HASH". */
+    char target[DOWNLOAD_TARGET_SIZE];
 };
 
 /* [http] As call_job(), for a struct that begins with a struct redirect_job. */

@@ -114,8 +114,21 @@ ROUTE("GET", V1 "/providers", "getProviders", "hashes timeout cursor limit",
       BODY_NONE, SCOPE_BLOBS_READ, handle_providers)
 
 ROUTE("GET", V1 "/files", "listFiles",
-      "here cursor limit q name versions sort order state hashes holders",
+      "prefix delimiter q local former here cursor limit sort order state "
+      "hashes holders",
       BODY_NONE, SCOPE_BLOBS_READ, handle_file_list)
+ROUTE("GET", V1 "/files/{+name}", "getFile",
+      "format local owner timeout download unsafe cursor limit q", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_file_read,
+      .node = {NODE_IN_QUERY, NAMES_OF_MEMBERS, "owner"})
+/* Forwarded writes: a file cannot pass for a signed image; see image_hides_blob(). */
+ROUTE_IF("PUT", V1 "/files/{+name}", "putFile",
+         "format times hash kind mode mtime file_name only_own dry_run",
+         BODY_UPLOAD, SCOPE_BLOBS_WRITE, handle_file_put,
+         .forwarded = WRITE_ALLOWED, .consumer_cannot = "change files")
+ROUTE_IF("DELETE", V1 "/files/{+name}", "deleteFile", "only_own", BODY_NONE,
+         SCOPE_BLOBS_WRITE, handle_file_delete, .forwarded = WRITE_ALLOWED,
+         .consumer_cannot = "change files")
 ROUTE("GET", V1 "/blobs/{hash}/file", "getBlobFile", "holders", BODY_NONE,
       SCOPE_BLOBS_READ, handle_file_get)
 ROUTE("GET", V1 "/blobs/{hash}/holds", "getFileHolds", "", BODY_NONE,

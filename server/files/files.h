@@ -85,6 +85,10 @@ typedef void file_list_done_fn(enum err e, const struct errmsg *em, void *arg);
 void file_list_write(struct cluster_files *f, struct file_put *w,
                      file_list_done_fn *done, void *arg);
 
+/* The explanation of ERR_CONFLICT for a write of `name`, where the name `other` is in the way. */
+void file_list_explain_conflict(const char *name, const char *other,
+                                struct errmsg *em);
+
 /* ---- changes ----------------------------------------------------------------------------*/
 
 /* In the caller's memory. Each function may be NULL, and must not remove a listener. */

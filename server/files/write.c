@@ -27,23 +27,22 @@ static void end_write(struct write_request *w, enum err e,
     free(w);
 }
 
-static void explain_conflict(const struct file_put *w, struct errmsg *em)
+void file_list_explain_conflict(const char *name, const char *other,
+                                struct errmsg *em)
 {
-    const struct shown_path name =
-        manifest_show(slice_of_string(w->entry.name));
-    const struct shown_path other =
-        manifest_show(slice_of_string(w->previous.name));
+    const struct shown_path shown = manifest_show(slice_of_string(name));
+    const struct shown_path obstacle = manifest_show(slice_of_string(other));
 
-    if (file_name_is_below(w->entry.name, w->previous.name))
+    if (file_name_is_below(name, other))
         err_set(em,
                 "%s is inside the folder %s, which can only be replaced or "
                 "deleted as a whole.",
-                name.text, other.text);
-    else if (file_name_is_below(w->previous.name, w->entry.name))
+                shown.text, obstacle.text);
+    else if (file_name_is_below(other, name))
         err_set(em,
                 "%s cannot be a folder, because the name %s exists. Delete "
                 "the names below it first, or choose another name.",
-                name.text, other.text);
+                shown.text, obstacle.text);
 }
 
 static void on_committed(enum err e, void *arg)
@@ -55,7 +54,8 @@ static void on_committed(enum err e, void *arg)
         spread_entry(f, &w->write->entry);
         file_list_report_change(f, &w->write->entry);
     } else if (e == ERR_CONFLICT) {
-        explain_conflict(w->write, &w->query.em);
+        file_list_explain_conflict(w->write->entry.name,
+                                   w->write->previous.name, &w->query.em);
     }
     end_write(w, e, &w->query.em);
     f->pending--;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/units.h"
 #include "server/http/reply.h"
@@ -578,6 +579,31 @@ void reply_page_object(struct call *c, json_t *object, const char *next)
                         next != NULL ? json_string(next) : json_null()));
     if (next != NULL && c->status == 200)
         reply_next_link(c, next);
+}
+
+void reply_page_at(struct call *c, json_t *object, struct slice position)
+{
+    char next[BASE64_SIZE(PAGE_POSITION_MAX)];
+
+    assert(position.len <= PAGE_POSITION_MAX);
+    base64_format(position.ptr, position.len, next);
+    reply_page_object(c, object, position.len > 0 ? next : NULL);
+}
+
+bool read_opaque_cursor(struct call *c, void *out, size_t max, size_t *len)
+{
+    const char *text = uri_param(&c->uri, "cursor");
+    uint8_t bytes[URI_MAX];
+
+    *len = 0;
+    if (text == NULL)
+        return true;
+    if (base64_parse(text, strlen(text), bytes, len) != ERR_OK || *len > max) {
+        reply_bad_cursor(c);
+        return false;
+    }
+    memcpy(out, bytes, *len);
+    return true;
 }
 
 void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more)

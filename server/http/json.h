@@ -171,6 +171,12 @@ void reply_bad_cursor(struct call *c);
 void reply_page(struct call *c, json_t *items, const char *next);
 /* Add `next` to `object` and reply with it. Takes ownership of `object`. */
 void reply_page_object(struct call *c, json_t *object, const char *next);
+/* The same with a cursor that is opaque, and needs no encoding in a URL. `position` has at most
+ * PAGE_POSITION_MAX bytes, and is empty on the last page. */
+#define PAGE_POSITION_MAX 2048
+void reply_page_at(struct call *c, json_t *object, struct slice position);
+/* Read such a position of at most `max` bytes; `*len` is 0 for the first page. False: replied. */
+bool read_opaque_cursor(struct call *c, void *out, size_t max, size_t *len);
 /* Reply with one part of a feed, which has no last page: `next` is always a number. The Link
  * is added only if more items are ready. Takes ownership of `object`. */
 void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more);

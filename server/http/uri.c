@@ -8,6 +8,7 @@
 
 /* /api/v1/collections/{hash}/, /api/v1/nodes/{node}/ */
 #define REST_BEHIND 4
+#define FILES_SEGMENTS 3
 
 size_t uri_char_len(const char *text)
 {
@@ -64,7 +65,7 @@ enum err uri_bytes(const char *text, uint8_t *out, size_t *len)
 }
 
 /* Decode in place: the text only gets shorter. */
-static enum err decode(char *s, bool plus_is_space, struct errmsg *em)
+static enum err decode_bytes(char *s, bool plus_is_space, struct errmsg *em)
 {
     size_t len;
 
@@ -82,11 +83,32 @@ static enum err decode(char *s, bool plus_is_space, struct errmsg *em)
         err_set(em, "the request URL contains a zero byte");
         return ERR_PARSE;
     }
-    if (!uri_is_text(s)) {
+    return ERR_OK;
+}
+
+static enum err decode(char *s, bool plus_is_space, struct errmsg *em)
+{
+    enum err e = decode_bytes(s, plus_is_space, em);
+
+    if (e == ERR_OK && !uri_is_text(s)) {
         err_set(em, "the request URL is not UTF-8, or has control characters");
         return ERR_PARSE;
     }
-    return ERR_OK;
+    return e;
+}
+
+/* /api/v1/files, whose names are bytes. */
+static bool is_about_files(const struct uri *u)
+{
+    return u->segments_len == FILES_SEGMENTS &&
+           strcmp(u->segments[FILES_SEGMENTS - 1], "files") == 0;
+}
+
+static bool takes_bytes(const struct uri *u, const char *param)
+{
+    return is_about_files(u) &&
+           (strcmp(param, "prefix") == 0 || strcmp(param, "q") == 0 ||
+            strcmp(param, "file_name") == 0);
 }
 
 /* How many segments there are at most before the rest, whose bytes may be no text, or
@@ -98,6 +120,8 @@ static size_t max_segments(const struct uri *u)
     bool has_rest =
         strcmp(noun, "collections") == 0 || strcmp(noun, "nodes") == 0;
 
+    if (is_about_files(u))
+        return FILES_SEGMENTS;
     return has_rest ? REST_BEHIND : URI_MAX_SEGMENTS;
 }
 
@@ -132,7 +156,8 @@ static enum err split_query(struct uri *u, char *query, struct errmsg *em)
         enum err e = decode(name, true, em);
 
         if (e == ERR_OK && value != NULL)
-            e = decode(value, true, em);
+            e = takes_bytes(u, name) ? decode_bytes(value, true, em)
+                                     : decode(value, true, em);
         if (e != ERR_OK)
             return e;
         if (u->params_len == URI_MAX_PARAMS) {

@@ -16,6 +16,8 @@
  * "." and ".." are names like any other. What follows URI_MAX_SEGMENTS of them
  * is left as it came: it may stand for any bytes, see uri_bytes(). So are the path of a
  * file in a collection and the path of a call to another node, behind the fourth segment.
+ * The same applies to the name after /api/v1/files/, and the parameters of /api/v1/files that are parts of
+ * names may have any bytes but NUL.
  * The query of a call of a service is not parsed.
  *
  * Thread: any; no state. */

@@ -44,11 +44,16 @@ static void reply_partly(struct call *c, const struct blob *b, enum problem p)
     reply_header(c, "X-Firn-Held-Bytes", held);
 }
 
-void reply_byte_headers(struct call *c, const char *etag, bool is_complete)
+static void add_content_headers(struct call *c, const char *etag)
 {
     reply_header(c, "ETag", etag);
     reply_header(c, "Accept-Ranges", "bytes");
     reply_header(c, "Content-Security-Policy", BLOB_CSP);
+}
+
+void reply_byte_headers(struct call *c, const char *etag, bool is_complete)
+{
+    add_content_headers(c, etag);
     reply_header(c, "X-Firn-State", is_complete ? "complete" : "partial");
 }
 
@@ -260,36 +265,46 @@ static void reply_blob(struct call *c, struct blob *b,
 
 /* ---- http: the route ----------------------------------------------------*/
 
+void blob_reply_unread(struct call *c, const struct hash *h, uint64_t size)
+{
+    const char *name = uri_param(&c->uri, "download");
+    char etag[ETAG_SIZE];
+
+    etag_format(h, etag);
+    if (!reply_not_modified(c, etag, size)) {
+        reply_headers(c, 200, size);
+        reply_header(c, "Content-Type", "application/octet-stream");
+    }
+    add_content_headers(c, etag);
+    reply_header(c, "Cache-Control", cache_control(c, true, false));
+    if (name != NULL && *name != '\0')
+        reply_attachment(c, name);
+}
+
+bool blob_fetch_failed_locally(enum err e)
+{
+    return e == ERR_NOMEM || e == ERR_LIMIT || e == ERR_NO_SPACE ||
+           e == ERR_IO || e == ERR_ACCESS || e == ERR_CORRUPT ||
+           e == ERR_CLOSED;
+}
+
 static void reply_not_pulled(struct call *c, enum err e,
                              const struct errmsg *em)
 {
     const char *why = em->text[0] != '\0' ? em->text : err_text(e);
 
-    switch (e) {
-    case ERR_NOT_FOUND:
+    if (blob_fetch_failed_locally(e))
+        reply_err(c, e, SUBJECT_BLOB, em);
+    else if (e == ERR_NOT_FOUND)
         reply_problem_with(c, PROBLEM_BLOB_NOT_FOUND,
                            json_pack("{s:s}", "hint", SHARE_HINT_NOT_OFFERED),
                            "%s", why);
-        break;
-    case ERR_TIMEOUT:
+    else if (e == ERR_TIMEOUT)
         reply_problem(c, PROBLEM_FETCH_TIMEOUT, "%s", why);
-        break;
-    case ERR_REFUSED:
+    else if (e == ERR_REFUSED)
         reply_problem(c, PROBLEM_PEER_DENIED, "%s", why);
-        break;
-    case ERR_NOMEM:
-    case ERR_LIMIT:
-    case ERR_NO_SPACE:
-    case ERR_IO:
-    case ERR_ACCESS:
-    case ERR_CORRUPT:
-    case ERR_CLOSED:
-        reply_err(c, e, SUBJECT_BLOB, em);
-        break;
-    default:
+    else
         reply_problem(c, PROBLEM_FETCH_FAILED, "%s", why);
-        break;
-    }
 }
 
 void blob_get_reply(struct call *c, bool is_fixed)
@@ -320,8 +335,7 @@ static void on_opened(struct call *c)
     blob_get_reply(c, true);
 }
 
-/* "?timeout" replaces *wait_ms. False: replied. */
-static bool check_query(struct call *c, uint64_t *wait_ms)
+bool blob_get_check_query(struct call *c, uint64_t *wait_ms)
 {
     const char *fetch = uri_param(&c->uri, "fetch");
     const char *download = uri_param(&c->uri, "download");
@@ -367,9 +381,20 @@ bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk)
     get->wait_ms = is_disk            ? DISK_WAIT_MS
                    : get->wants_peers ? PULL_WAIT_MS
                                       : REPAIR_WAIT_MS;
-    return check_query(c, &get->wait_ms) &&
+    return blob_get_check_query(c, &get->wait_ms) &&
            (c->is_head || (copy_header(c, "Range", &get->range) &&
                            copy_header(c, "If-Range", &get->if_range)));
+}
+
+bool blob_get_prepare_named(struct call *c, struct blob_open_job *get)
+{
+    if (!blob_get_prepare(c, get, false))
+        return false;
+    get->wants_name = false;
+    get->wants_peers = true;
+    if (!get->is_patient)
+        get->wait_ms = PULL_WAIT_MS;
+    return true;
 }
 
 /* False: the request needs the loop. */
@@ -401,7 +426,7 @@ void blob_get(struct call *c, const struct hash *h, const char *name)
     bool is_named = wants_name(c);
     struct blob_open_job *get;
 
-    if (!check_query(c, &(uint64_t){0}))
+    if (!blob_get_check_query(c, &(uint64_t){0}))
         return;
     if ((!is_named || name != NULL) &&
         reply_open_blob(c, h, is_named ? name : NULL))
@@ -423,7 +448,7 @@ static void follow_blob(struct call *c, const struct hash *h)
 {
     uint64_t wait_ms = PULL_WAIT_MS;
 
-    if (!check_query(c, &wait_ms))
+    if (!blob_get_check_query(c, &wait_ms))
         return;
     if (sparse_accepts_any_order(c) && uri_param(&c->uri, "fetch") == NULL)
         reply_sparse(c, h, NULL, NULL, wait_ms);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "crypto/ticket.h"
 #include "crypto/tree.h"
+#include "formats/manifest.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/auth/login.h"
@@ -88,10 +89,10 @@ void blob_item_clear(struct store_item *item)
 json_t *json_file_name(const struct slice *name)
 {
     static const char unknown[] = "\xef\xbf\xbd";
-    char text[3 * STORE_NAME_MAX];
+    char text[3 * (MANIFEST_PATH_MAX + 1)];
     size_t n = 0;
 
-    for (size_t i = 0; i < name->len && i < STORE_NAME_MAX;) {
+    for (size_t i = 0; i < name->len && i < MANIFEST_PATH_MAX;) {
         size_t len = utf8_len(name->ptr + i, name->len - i);
 
         if (len == 0) {

@@ -72,6 +72,15 @@ void blob_get(struct call *c, const struct hash *h, const char *name);
  * Fill the job from the query and the headers. With `is_disk`, missing bytes are fetched
  * from peers with a long timeout. False: replied. */
 bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk);
+/* The same for a file of the cluster. Missing bytes are fetched from members, and the caller supplies
+ * the default file name. */
+bool blob_get_prepare_named(struct call *c, struct blob_open_job *get);
+/* Check the parameters of a download. `timeout` replaces `*wait_ms`. False: replied. */
+bool blob_get_check_query(struct call *c, uint64_t *wait_ms);
+/* For an address that can move: reply with 304, or with the headers alone, without opening the blob. */
+void blob_reply_unread(struct call *c, const struct hash *h, uint64_t size);
+/* [any] Is this node, and not a peer, the cause of this error of a transfer? */
+bool blob_fetch_failed_locally(enum err e);
 /* Reply with the result in c->job. `is_fixed`: the address always means the same bytes. */
 void blob_get_reply(struct call *c, bool is_fixed);
 

@@ -362,26 +362,30 @@ static bool read_kind(struct body_reader *r, const struct entry_fields *f,
     return true;
 }
 
-/* Permission bits as `chmod` and `stat` write them. */
+bool collection_parse_mode(const char *text, unsigned *out)
+{
+    size_t len = strlen(text);
+
+    if (len < 3 || len > 4 || strspn(text, "01234567") != len ||
+        (len == 4 && *text != '0'))
+        return false;
+    *out = (unsigned)strtoul(text, NULL, 8);
+    return true;
+}
+
 static bool read_mode(struct body_reader *r, const struct entry_fields *f,
                       struct manifest_entry *out)
 {
     const char *text = f->mode;
-    size_t len = text != NULL ? strlen(text) : 0;
 
     if (out->kind == MANIFEST_LINK)
         return text == NULL ||
                refuse_entry(r, "mode", "a link cannot have a mode");
     out->mode =
         out->kind == MANIFEST_FILE ? MANIFEST_FILE_MODE : MANIFEST_FOLDER_MODE;
-    if (text == NULL)
-        return true;
-    if (len < 3 || len > 4 || strspn(text, "01234567") != len ||
-        (len == 4 && *text != '0'))
-        return refuse_entry(r, "mode",
-                            "the mode must be octal digits, such as \"0644\"");
-    out->mode = (unsigned)strtoul(text, NULL, 8);
-    return true;
+    return text == NULL || collection_parse_mode(text, &out->mode) ||
+           refuse_entry(r, "mode",
+                        "the mode must be octal digits, such as \"0644\"");
 }
 
 static bool read_mtime(struct body_reader *r, const struct entry_fields *f,

@@ -24,6 +24,9 @@ struct collection_body {
     void (*created)(struct call *c, json_t *result);
 };
 
+/* [any] Read permission bits as `chmod` and `stat` write them: "644" or "0644". */
+bool collection_parse_mode(const char *text, unsigned *out);
+
 /* Create the collection with the `name`, `tag` and `keep` of the query, and reply. `body` must live
  * as long as the call. If its `children` are taken over, the member becomes NULL. */
 void collection_add(struct call *c, struct collection_body *body);

@@ -55,6 +55,48 @@ enum err collection_view_new(const struct blob *sequence,
     return ERR_OK;
 }
 
+static bool is_within(const struct manifest_entry *e,
+                      const struct slice *folder)
+{
+    return slice_equal(e->path, *folder) || manifest_is_below(&e->path, folder);
+}
+
+enum err collection_view_select(struct collection_view *whole,
+                                struct slice folder,
+                                struct collection_view **out)
+{
+    const uint8_t *slash = memrchr(folder.ptr, '/', folder.len);
+    const size_t cut = slash != NULL ? (size_t)(slash - folder.ptr) + 1 : 0;
+    struct collection_view *v = calloc(1, sizeof *v);
+    size_t len = 0;
+
+    if (v == NULL)
+        return ERR_NOMEM;
+    atomic_init(&v->refs, 1);
+    v->hash = whole->hash;
+    v->whole = collection_view_ref(whole);
+    for (size_t i = 0; i < whole->list.len; i++)
+        len += is_within(&whole->list.entries[i], &folder);
+    v->children = calloc(len + 1, sizeof *v->children);
+    v->list.entries = calloc(len + 1, sizeof *v->list.entries);
+    if (v->children == NULL || v->list.entries == NULL) {
+        collection_view_unref(v);
+        return ERR_NOMEM;
+    }
+    for (size_t i = 0; i < whole->list.len; i++) {
+        struct manifest_entry e = whole->list.entries[i];
+
+        if (!is_within(&e, &folder))
+            continue;
+        e.path = (struct slice){e.path.ptr + cut, e.path.len - cut};
+        v->list.entries[v->list.len++] = e;
+        if (i < whole->list.files)
+            v->children[v->list.files++] = whole->children[i];
+    }
+    *out = v;
+    return ERR_OK;
+}
+
 struct collection_view *collection_view_ref(struct collection_view *v)
 {
     atomic_fetch_add(&v->refs, 1);
@@ -68,6 +110,7 @@ void collection_view_unref(struct collection_view *v)
     collection_clear(&v->list);
     free(v->children);
     free(v->metadata);
+    collection_view_unref(v->whole);
     free(atomic_load(&v->order));
     free(v);
 }
@@ -160,6 +203,18 @@ collection_order_row(const struct collection_order *order, size_t i,
 
     return (struct collection_row_range){(uint32_t)i, (uint32_t)end,
                                          (uint32_t)path.len, is_folder};
+}
+
+struct slice collection_order_top(const struct collection_order *order)
+{
+    struct collection_row_range top;
+
+    if (order->len == 0)
+        return slice_of_string("");
+    top = collection_order_row(order, 0, 0);
+    return (struct slice){order->at[0]->path.ptr,
+                          top.is_folder && top.end == order->len ? top.path_len
+                                                                 : 0};
 }
 
 /* ---- the cache ------------------------------------------------------------*/
@@ -456,6 +511,7 @@ static void open_collection_free(void *state)
 
     collection_view_unref(open->view);
     blob_item_clear(&open->item);
+    free(open->context);
     free(open);
 }
 
@@ -591,12 +647,27 @@ static bool is_readable(struct call *c, struct blob *b, uint64_t max)
     return e == ERR_OK;
 }
 
+/* `b` is NULL after an error, and if the blob was not needed. True: the call is handled. */
+static bool reports_lack(struct call *c, enum err e, const struct blob *b,
+                         const struct hash *h)
+{
+    const struct open_collection *open = c->state;
+
+    if (open->lacks == NULL ||
+        (e != ERR_NOT_FOUND && (b == NULL || blob_is_complete(b))))
+        return false;
+    open->lacks(c, h);
+    return true;
+}
+
 static void metadata_found(struct call *c)
 {
     const struct find_metadata_job *find = c->job;
     struct open_collection *open = c->state;
     enum err e = find->job.err;
 
+    if (reports_lack(c, e, find->blob, &find->hash))
+        return;
     if (e == ERR_OK && !is_readable(c, find->blob, COLLECTION_MAX_BYTES))
         return;
     if (e == ERR_OK)
@@ -631,6 +702,8 @@ static void sequence_found(struct call *c)
     struct open_collection *open = c->state;
     uint64_t size;
 
+    if (reports_lack(c, find->job.err, find->blob, &find->hash))
+        return;
     if (find->job.err == ERR_NOT_FOUND) {
         reply_none(c, "this blob is not on this node");
         return;
@@ -652,23 +725,43 @@ static void sequence_found(struct call *c)
     }
 }
 
-void collection_open_hash(struct call *c, const struct hash *h, call_fn *opened)
+void collection_reopen(struct call *c)
 {
+    struct open_collection *open = c->state;
     struct find_sequence_job *find =
         call_job(c, sizeof *find, find_sequence_run, find_sequence_release);
-    struct open_collection *open = calloc(1, sizeof *open);
 
-    c->state = open;
-    c->state_free = open != NULL ? open_collection_free : NULL;
-    if (open == NULL)
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
-    if (find == NULL || open == NULL)
+    if (find == NULL)
         return;
-    find->hash = *h;
-    open->opened = opened;
-    open->view = collection_cache_get(c->daemon->collections, &find->hash);
+    blob_item_clear(&open->item);
+    open->item = (struct store_item){0};
+    collection_view_unref(open->view);
+    open->view = collection_cache_get(c->daemon->collections, &open->hash);
+    find->hash = open->hash;
     find->is_known = open->view != NULL;
     call_run_any(c, sequence_found);
+}
+
+void collection_open_with(struct call *c, const struct hash *h, call_fn *opened,
+                          collection_lack_fn *lacks, void *context)
+{
+    struct open_collection *open =
+        call_state(c, sizeof *open, open_collection_free);
+
+    if (open == NULL) {
+        free(context);
+        return;
+    }
+    open->hash = *h;
+    open->opened = opened;
+    open->lacks = lacks;
+    open->context = context;
+    collection_reopen(c);
+}
+
+void collection_open_hash(struct call *c, const struct hash *h, call_fn *opened)
+{
+    collection_open_with(c, h, opened, NULL, NULL);
 }
 
 void collection_open(struct call *c, call_fn *opened)

@@ -39,6 +39,9 @@ bool collection_order_folder(const struct collection_order *order,
                              const struct slice *path, size_t *begin,
                              size_t *end);
 
+/* The folder that contains all entries, or an empty path. */
+struct slice collection_order_top(const struct collection_order *order);
+
 /* One name in a folder: a single entry, or the entries [begin, end) of a subfolder. */
 struct collection_row_range {
     uint32_t begin, end;
@@ -59,8 +62,10 @@ struct collection_view {
     struct hash
         *children; /* of the files: entry i is a file if i < list.files */
     struct collection list;
-    uint8_t *metadata;                        /* contains the names */
-    size_t size;                              /* bytes of memory */
+    uint8_t *metadata; /* contains the names */
+    struct collection_view
+        *whole;  /* own reference; see collection_view_select() */
+    size_t size; /* bytes of memory */
     _Atomic(struct collection_order *) order; /* see collection_view_order() */
     /* 1 + the index of the last file that was incomplete
      * at the latest look-up of all files, or 0. */
@@ -74,6 +79,11 @@ struct collection_view {
 ERR_RESULT enum err collection_view_new(const struct blob *sequence,
                                         const struct blob *metadata,
                                         struct collection_view **out);
+/* A view of one folder of `whole`, whose paths begin with the last segment of `folder`. It keeps the hash
+ * of `whole`, so it must not be cached, and it has no `list.names`. ERR_NOMEM */
+ERR_RESULT enum err collection_view_select(struct collection_view *whole,
+                                           struct slice folder,
+                                           struct collection_view **out);
 struct collection_view *collection_view_ref(struct collection_view *v);
 void collection_view_unref(struct collection_view *v); /* may be NULL */
 
@@ -111,18 +121,37 @@ void collection_cache_sweep(struct collection_cache *cache);
 
 /* ---- opening ---------------------------------------------------------------*/
 
+typedef void collection_lack_fn(struct call *c, const struct hash *missing);
+
 struct open_collection {
     struct collection_view *view; /* own reference */
     struct store_item item;       /* the sequence as a blob: its names, tags */
     bool is_sized;                /* all files were complete at some time */
     uint64_t bytes;               /* total size, if is_sized */
+    struct hash hash;
     call_fn *opened;
+    collection_lack_fn *lacks; /* see collection_open_with() */
+    void *context;
 };
 
 /* Open the collection whose hash is the first argument of the path. */
 void collection_open(struct call *c, call_fn *opened);
 void collection_open_hash(struct call *c, const struct hash *h,
                           call_fn *opened);
+
+/* If the sequence or its metadata is not complete, `lacks` runs instead of an error. It replies, or
+ * obtains that blob and then calls collection_reopen(). `context` is freed with free() when the collection
+ * is closed. */
+void collection_open_with(struct call *c, const struct hash *h, call_fn *opened,
+                          collection_lack_fn *lacks, void *context);
+void collection_reopen(struct call *c);
+
+/* The two halves of an archive of the open collection, with the `format` and `unsafe` of the query; tar is
+ * the default. In collections.c. The first returns false after replying. The second needs all files, and
+ * names the attachment `name`, or else `base` with the format's ending. `wall_ms` is the default time. */
+bool collection_check_archive(struct call *c);
+void collection_reply_archive(struct call *c, struct slice base,
+                              uint64_t wall_ms, const char *name);
 
 /* Respond with the open collection like GET /collections/{hash}. In collections.c. */
 void collection_reply(struct call *c);

@@ -16,6 +16,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/text.h"
 #include "crypto/tree.h"
 #include "server/api/blobs/archive.h"
@@ -387,6 +388,7 @@ static bool read_archive_options(struct call *c, struct archive_options *out)
     const char *format = uri_param(&c->uri, "format");
     const char *unsafe = uri_param(&c->uri, "unsafe");
 
+    format = format != NULL ? format : "tar";
     out->format = strcmp(format, "zip") == 0 ? ARCHIVE_ZIP : ARCHIVE_TAR;
     out->keeps_links = unsafe != NULL && strcmp(unsafe, "keep") == 0;
     if (out->format == ARCHIVE_TAR && strcmp(format, "tar") != 0)
@@ -440,20 +442,46 @@ static struct slice find_top_name(const struct collection *list)
     return top;
 }
 
+bool collection_check_archive(struct call *c)
+{
+    const struct open_collection *open = c->state;
+    struct archive_options o;
+
+    return read_archive_options(c, &o) &&
+           check_omissions(c, &open->view->list, &o);
+}
+
+void collection_reply_archive(struct call *c, struct slice base,
+                              uint64_t wall_ms, const char *name)
+{
+    const struct open_collection *open = c->state;
+    char own_name[STORE_NAME_MAX + 8];
+    struct archive_options o;
+
+    if (!read_archive_options(c, &o))
+        return;
+    snprintf(own_name, sizeof own_name, "%.*s.%s",
+             (int)min_u64(base.len, STORE_NAME_MAX), (const char *)base.ptr,
+             o.format == ARCHIVE_TAR ? "tar" : "zip");
+    reply_unsized(c, 200,
+                  archive_response(c->api, c->conn, open->view, &o, wall_ms));
+    reply_header(c, "Content-Type",
+                 o.format == ARCHIVE_TAR ? "application/x-tar"
+                                         : "application/zip");
+    reply_attachment(c, name != NULL ? name : own_name);
+}
+
 static void reply_archive(struct call *c)
 {
     const struct collection_held_job *held = c->job;
     const struct open_collection *open = c->state;
     const struct store_item *item = &open->item;
-    char name[STORE_NAME_MAX + 8], hash[HASH_SHORT_SIZE];
-    const char *ending = uri_param(&c->uri, "format");
     struct slice base =
         item->names_len > 0 ? item->names[0] : find_top_name(&open->view->list);
-    struct archive_options o;
+    char hash[HASH_SHORT_SIZE];
     size_t missing = 0;
 
-    if (!read_archive_options(c, &o) ||
-        !check_omissions(c, &open->view->list, &o))
+    if (!collection_check_archive(c))
         return;
     while (missing < held->len && held->at[missing].is_complete)
         missing++;
@@ -465,18 +493,8 @@ static void reply_archive(struct call *c)
         return;
     }
     hash_format_short(&open->view->hash, hash);
-    if (base.len > 0)
-        snprintf(name, sizeof name, "%.*s.%s", (int)base.len,
-                 (const char *)base.ptr, ending);
-    else
-        snprintf(name, sizeof name, "%s.%s", hash, ending);
-    reply_unsized(
-        c, 200,
-        archive_response(c->api, c->conn, open->view, &o, item->added_ms));
-    reply_header(c, "Content-Type",
-                 o.format == ARCHIVE_TAR ? "application/x-tar"
-                                         : "application/zip");
-    reply_attachment(c, name);
+    collection_reply_archive(c, base.len > 0 ? base : slice_of_string(hash),
+                             item->added_ms, NULL);
 }
 
 /* `is_sized` is cached, so an archive looks up the files again: one may have been found damaged. */

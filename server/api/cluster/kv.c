@@ -488,14 +488,13 @@ static bool is_limited(const struct call *c)
     return (c->caller.scopes & SCOPE_DOCS_READ) == 0;
 }
 
-/* A cursor is a key. A caller with rules therefore gets only a cursor that it may read, and a page
+/* A cursor encodes a key. A caller with rules therefore gets only a cursor that it may read, and a page
  * without such a key is skipped. */
 static void reply_list(struct call *c)
 {
     const struct kv_job *job = c->job;
     struct slice entries = {job->entries.ptr, job->entries.len};
     json_t *items = json_array();
-    char next[KV_KEY_MAX + 1] = "";
     struct kv_entry e = {0};
     struct slice last = {0};
     bool has_more;
@@ -523,13 +522,24 @@ static void reply_list(struct call *c)
         list_keys(c, e.key);
         return;
     }
-    if (has_more && last.len > 0)
-        snprintf(next, sizeof next, "%.*s", (int)last.len,
-                 (const char *)last.ptr);
-    reply_page_object(c,
-                      json_pack("{s:o, s:o}", "items", items, "revision",
-                                json_u64(job->result.revision)),
-                      next[0] != '\0' ? next : NULL);
+    reply_page_at(c,
+                  json_pack("{s:o, s:o}", "items", items, "revision",
+                            json_u64(job->result.revision)),
+                  has_more ? last : (struct slice){0});
+}
+
+/* False: replied. */
+static bool read_key_cursor(struct call *c, char out[static KV_KEY_MAX + 1])
+{
+    size_t len;
+
+    if (!read_opaque_cursor(c, out, KV_KEY_MAX, &len))
+        return false;
+    out[len] = '\0';
+    if (utf8_is_text(out, len))
+        return true;
+    reply_bad_cursor(c);
+    return false;
 }
 
 /* `after` replaces the cursor of the request, unless it is empty. */
@@ -540,7 +550,7 @@ static void list_keys(struct call *c, struct slice after)
     if (job == NULL || !read_limit(c, &job->limit) ||
         !read_strength(c, &job->read) ||
         !read_key_text(c, "?prefix", uri_param(&c->uri, "prefix"), job->key) ||
-        !read_key_text(c, "?cursor", uri_param(&c->uri, "cursor"), job->after))
+        !read_key_cursor(c, job->after))
         return;
     job->job.timeout_ms = 2 * KV_WRITE_MS;
     job->read.is_list = true;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "blobs/blobs_limits.h"
 #include "formats/collection.h"
 #include "server/api/files/summarize.h"
@@ -124,9 +125,7 @@ static void on_files(enum err e, void *arg)
         if (!d->held[i].is_complete)
             e = ERR_NOT_FOUND;
         /* A folder can list one large file very often. */
-        d->bytes = d->held[i].size > INT64_MAX - d->bytes
-                       ? INT64_MAX
-                       : d->bytes + d->held[i].size;
+        d->bytes = min_u64(d->bytes + d->held[i].size, INT64_MAX / 2);
     }
     if (e != ERR_OK) {
         end_description(d, e);

@@ -10,6 +10,7 @@
 #include "base/base64.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/files/files.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -44,19 +45,6 @@ static void listing_free(void *state)
 static const struct manifest_entry *entry_at(const struct listing *l, size_t i)
 {
     return l->order->at[i];
-}
-
-/* The folder that contains all entries, or an empty path. */
-static struct slice find_root(const struct listing *l)
-{
-    struct collection_row_range top;
-
-    if (l->order->len == 0)
-        return slice_of_string("");
-    top = collection_order_row(l->order, 0, 0);
-    return (struct slice){
-        entry_at(l, 0)->path.ptr,
-        top.is_folder && top.end == l->order->len ? top.path_len : 0};
 }
 
 static struct slice last_part(const uint8_t *path, size_t len)
@@ -217,7 +205,8 @@ static void look_up_page(struct call *c, const struct listing *l)
 /* ---- the request -----------------------------------------------------------*/
 
 /* False: replied. */
-static bool read_place(struct call *c, struct listing *l)
+static bool read_place(struct call *c, struct listing *l,
+                       const struct slice *place)
 {
     const char *path = uri_param(&c->uri, "path");
     const char *base64 = uri_param(&c->uri, "path_b64");
@@ -226,7 +215,10 @@ static bool read_place(struct call *c, struct listing *l)
     if (!read_text_param(c, "q", text, sizeof text))
         return false;
     l->text_len = name_fold(text, strlen(text), l->text);
-    l->path = l->root = find_root(l);
+    l->path = l->root = collection_order_top(l->order);
+    if (place != NULL)
+        l->path = (struct slice){memcpy(l->given, place->ptr, place->len),
+                                 place->len};
     if (path != NULL && *path != '\0')
         l->path = slice_of_string(path);
     if (base64 != NULL) {
@@ -242,7 +234,7 @@ static bool read_place(struct call *c, struct listing *l)
     return false;
 }
 
-static void list_level(struct call *c)
+void reply_folder_level(struct call *c, const struct slice *path)
 {
     const struct open_collection *open = c->state;
     struct listing *l = calloc(1, sizeof *l);
@@ -264,7 +256,7 @@ static void list_level(struct call *c)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }
-    if (!read_place(c, l))
+    if (!read_place(c, l, path))
         return;
     if (l->text_len > 0) {
         add_matches(l);
@@ -279,6 +271,11 @@ static void list_level(struct call *c)
     l->is_sized &= l->text_len == 0 && l->path.len == l->root.len;
     l->wants_bytes = !l->is_sized && l->first == 0;
     look_up_page(c, l);
+}
+
+static void list_level(struct call *c)
+{
+    reply_folder_level(c, NULL);
 }
 
 void handle_file_entries(struct call *c)

@@ -428,7 +428,7 @@ static bool read_search(struct call *c, struct files_job *f)
     return true;
 }
 
-void handle_file_list(struct call *c)
+void list_stored_files(struct call *c)
 {
     struct files_job *f = new_job(c);
 

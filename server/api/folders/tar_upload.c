@@ -11,6 +11,7 @@
  * without a lock, and a call that ends finds its reader waiting. */
 #include "server/api/folders/tar_upload.h"
 
+#include <assert.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
@@ -291,25 +292,26 @@ static json_t *json_skipped(const struct manifest_entry *e)
                      e->fault);
 }
 
+json_t *tar_put_skipped(json_t *object, const struct tar_list *list)
+{
+    object = json_put(object, "skipped_count", json_u64(list->skipped_count));
+    return json_put(object, "skipped",
+                    json_list(list->skipped,
+                              min_u64(list->skipped_count, TAR_SKIPPED_MAX),
+                              json_skipped));
+}
+
 static void collection_created(struct call *c, json_t *result)
 {
     struct tar_upload *u = c->state;
-    size_t count = u->list.skipped_count;
 
     /* Otherwise the content of the skipped files is discarded. */
-    if (count == 0)
+    if (u->list.skipped_count == 0)
         tar_files_keep(u->files);
-    if (u->consumer != NULL) {
+    if (u->consumer != NULL)
         u->consumer->take(c, &u->list, result);
-        return;
-    }
-    result = json_put(result, "skipped_count", json_u64(count));
-    reply_json(
-        c, 201,
-        json_put(result, "skipped",
-                 json_list(u->list.skipped,
-                           count < TAR_SKIPPED_MAX ? count : TAR_SKIPPED_MAX,
-                           json_skipped)));
+    else
+        reply_json(c, 201, tar_put_skipped(result, &u->list));
 }
 
 static void create_collection(struct call *c, struct tar_upload *u)
@@ -318,7 +320,8 @@ static void create_collection(struct call *c, struct tar_upload *u)
     struct slice first = manifest_top(&l->entries[0].path);
     struct slice last = manifest_top(&l->entries[l->len - 1].path);
 
-    if (u->consumer != NULL && !u->consumer->accepts(c, l))
+    if (u->consumer != NULL && u->consumer->accepts != NULL &&
+        !u->consumer->accepts(c, l))
         return;
     u->body = (struct collection_body){.entries = l->entries,
                                        .len = l->len,
@@ -446,6 +449,15 @@ void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
              read_flag(c, "times", &u->config.keeps_times) &&
              allow_reuse(c, u, base) && allow_delta(c, u, blocks))
         start_reader(c, u);
+}
+
+void tar_upload_name_top(struct call *c, struct slice name)
+{
+    struct tar_upload *u = c->state;
+
+    assert(name.len <= sizeof u->target.name && u->input.len == 0);
+    u->config.name =
+        (struct slice){memcpy(u->target.name, name.ptr, name.len), name.len};
 }
 
 void handle_tar_upload(struct call *c)

@@ -60,6 +60,7 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
                          "kind", f->name, "id", json_hash_of(f));
     case EVENT_TASK_ERROR:
         return json_pack("{s:s, s:s}", "task", f->name, "text", f->text);
+    case EVENT_FILE:
     case EVENT_IMAGE:
     case EVENT_CHANNEL:
     case EVENT_REPLICAS:
@@ -285,6 +286,28 @@ static void announce_blob(struct daemon *daemon, enum store_change change,
     }
 }
 
+static void publish_removed_tag(struct defer *d)
+{
+    struct event_feed *f = LIST_ENTRY(d, struct event_feed, untagged);
+
+    events_publish(
+        f->daemon->events,
+        &(struct event_facts){.type = EVENT_TAG, .tag = f->untagged_name});
+    f->untagged_name[0] = '\0';
+}
+
+/* The store reports a moved tag as STORE_UNTAGGED and then STORE_TAGGED. A removal is therefore held back
+ * until the next change, or the end of the present callback. */
+static void settle_removed_tag(struct event_feed *f, enum store_change change,
+                               const char *tag)
+{
+    loop_defer_cancel(&f->untagged);
+    if (change == STORE_TAGGED && strcmp(tag, f->untagged_name) == 0)
+        f->untagged_name[0] = '\0';
+    if (f->untagged_name[0] != '\0')
+        publish_removed_tag(&f->untagged);
+}
+
 static void on_store_change(enum store_change change, const struct hash *h,
                             uint64_t size, const char *tag, void *arg)
 {
@@ -292,6 +315,7 @@ static void on_store_change(enum store_change change, const struct hash *h,
     struct event_facts e = {.hash = h, .size = size, .tag = tag};
 
     announce_blob(f->daemon, change, h, size);
+    settle_removed_tag(f, change, tag);
     if (is_redundant_change(f, change, h))
         return;
     switch (change) {
@@ -312,9 +336,9 @@ static void on_store_change(enum store_change change, const struct hash *h,
         e.type = EVENT_TAG;
         break;
     case STORE_UNTAGGED:
-        e.type = EVENT_TAG;
-        e.hash = NULL;
-        break;
+        snprintf(f->untagged_name, sizeof f->untagged_name, "%s", tag);
+        loop_defer(f->daemon->node->loop, &f->untagged);
+        return;
     }
     events_publish(f->daemon->events, &e);
 }
@@ -490,6 +514,7 @@ void event_feed_start(struct event_feed *f, struct daemon *daemon,
 
     f->daemon = daemon;
     f->docs = docs;
+    f->untagged.fn = publish_removed_tag;
     store_listen(n->store, on_store_change, f);
     transfer_listen(n->transfers, on_transfer, f);
     f->listener = (struct docs_listener){
@@ -509,6 +534,7 @@ void event_feed_stop(struct event_feed *f)
     struct node *n = f->daemon->node;
 
     store_listen(n->store, NULL, NULL);
+    loop_defer_cancel(&f->untagged);
     transfer_listen(n->transfers, NULL, NULL);
     docs_unlisten(&f->listener);
     if (n->peers != NULL)

@@ -90,6 +90,9 @@ struct event_feed {
     } sources[DISCOVERY_KINDS];
     bool is_fresh;     /* the previous event added a complete blob */
     struct hash fresh; /* that blob */
+    /* A tag that was removed, unless it is set again at once; "": none. */
+    char untagged_name[STORE_TAG_MAX + 1];
+    struct defer untagged;
     /* The latest error of a sync concerned a system document. */
     bool is_sync_fault_shared;
 };

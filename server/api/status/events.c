@@ -301,6 +301,7 @@ static enum acl_kind kind_of(const struct event_facts *facts)
     case EVENT_BLOB_STATE:
     case EVENT_BLOB_REMOVED:
     case EVENT_TAG:
+    case EVENT_FILE:
     case EVENT_TRANSFER:
     case EVENT_CONFIG:
         return ACL_BLOB;

@@ -6,9 +6,11 @@
 
 #include "peers/membership/members.h"
 #include "server/api/configs/configs.h"
+#include "server/api/files/file_item.h"
 #include "server/api/status/events.h"
 #include "server/api/status/lost_members.h"
 #include "server/daemon.h"
+#include "server/files/files.h"
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/rollout/rollouts.h"
@@ -41,6 +43,7 @@ struct fleet_events {
     struct defer check;
     bool has_checked, is_check_due; /* since the last tick; at the next one */
     struct lost_members *lost;
+    struct file_list_listener files;
 };
 
 /* ---- the rate limit -----------------------------------------------------*/
@@ -71,6 +74,29 @@ static void end_second(struct fleet_events *f, enum event_type type)
         publish_many(f, type, json_u64(l->omitted));
     *l = (struct rate_limit){.is_flooded =
                                  l->is_flooded && l->changes > CALM_PER_S};
+}
+
+/* ---- files --------------------------------------------------------------*/
+
+static void note_file(const struct file_entry *entry, void *arg)
+{
+    struct fleet_events *f = arg;
+    const bool is_deleted = entry->kind == FILE_DELETED;
+    struct file_item item;
+
+    if (!admit(f, EVENT_FILE))
+        return;
+    file_item_set(&item, f->daemon->node, entry);
+    events_publish_json(f->daemon->events, EVENT_FILE,
+                        json_merge(json_pack("{s:s, s:b}", "news",
+                                             is_deleted ? "deleted" : "written",
+                                             "deleted", (int)is_deleted),
+                                   json_file_item(&item)));
+}
+
+static void note_other_files(void *arg)
+{
+    publish_many(arg, EVENT_FILE, json_null());
 }
 
 /* ---- images -------------------------------------------------------------*/
@@ -347,6 +373,9 @@ enum err fleet_events_new(struct daemon *d, struct fleet_events **out)
     f->check.fn = on_check;
     map_init(&f->members, NODE_ID_LEN, SIZE_MAX);
     check_members(f, true);
+    f->files = (struct file_list_listener){
+        .changed = note_file, .replaced = note_other_files, .arg = f};
+    file_list_listen(d->files, &f->files);
     *out = f;
     return ERR_OK;
 }
@@ -355,6 +384,7 @@ void fleet_events_free(struct fleet_events *f)
 {
     if (f == NULL)
         return;
+    file_list_unlisten(&f->files);
     loop_defer_cancel(&f->check);
     forget_members(f);
     lost_members_free(f->lost);

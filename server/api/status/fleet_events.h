@@ -1,6 +1,6 @@
-/* The events `image`, `channel`, `replicas`, `member`, `service`, `config` and `rollout`.
+/* The events `file`, `image`, `channel`, `replicas`, `member`, `service`, `config` and `rollout`.
  *
- * One cause can change thousands of images: a join, or a member that goes offline. Each type is
+ * One cause can change thousands of files or images: a join, or a member that goes offline. Each type is
  * therefore limited to FLEET_EVENTS_PER_S. Beyond that rate, one event with the news "many" replaces
  * the events of each second, until the rate has dropped.
  *
@@ -18,7 +18,7 @@ struct rollout_news;
 
 #define FLEET_EVENTS_PER_S 200
 
-/* `d` is borrowed, and must have its events. ERR_NOMEM */
+/* `d` is borrowed, and must have its events and its list of files. ERR_NOMEM */
 ERR_RESULT enum err fleet_events_new(struct daemon *d,
                                      struct fleet_events **out);
 void fleet_events_free(struct fleet_events *f); /* may be NULL */

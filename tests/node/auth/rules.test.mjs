@@ -186,7 +186,7 @@ test('name rules', async (t) => {
       const { body } = await keys.call('GET', `/cluster/kv?limit=3${cursor && `&cursor=${cursor}`}`);
       listed.push(...body.items.map((it) => it.key));
       cursor = body.next;
-      assert.ok(cursor === null || allowed.includes(cursor), cursor);
+      assert.ok(cursor === null || allowed.includes(Buffer.from(cursor, 'base64url').toString()), cursor);
     }
     assert.deepEqual(listed, allowed);
 
