@@ -286,7 +286,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
         e = iroh_sockets_new(d->node, &d->iroh_sockets, em);
     if (e == ERR_OK)
         e = nat_new(d->node, &d->nat, em);
-    return e == ERR_OK ? fleet_open(d->fleet, d->hosts, em) : e;
+    return e == ERR_OK ? fleet_open(d->fleet, d->hosts, d->files, em) : e;
 }
 
 /* ---- the HTTP server --------------------------------------------------------*/

@@ -151,6 +151,7 @@ struct config {
     bool relay_tcp;
     uint64_t relay_max_speed; /* bytes per second; 0: no limit */
     uint64_t docs_report_interval_ms;
+    uint64_t files_copies;
     uint64_t images_grace_ms;
     uint64_t cluster_voters, cluster_replace_after_ms;
     uint64_t cluster_expire_after_ms;

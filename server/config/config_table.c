@@ -431,6 +431,11 @@ const struct setting config_settings[] = {
         "cluster. The node also writes its status after the status changes",
         SHARED),
 
+    INT("files.copies", files_copies, "2", 1, 16,
+        "number of members that keep each file. After a decrease, the surplus "
+        "copies become cached files",
+        SHARED | LIVE),
+
     BOOL("images.prefetch", images_prefetch, "false",
          "when a VM boots from an image on this node, prefetch the image that "
          "is usually booted next. Prefetching starts once the same sequence of "
@@ -438,8 +443,9 @@ const struct setting config_settings[] = {
          SHARED | LIVE),
     DURATION(
         "images.grace", images_grace_ms, "10m", SECOND, 30 * 24 * HOUR,
-        "how long a node may be offline before its replicas are re-created on "
-        "other nodes. Surplus replicas are also kept for this long",
+        "how long a node may be offline before its replicas and its copies of "
+        "files are re-created on other nodes. Surplus replicas are also kept "
+        "for this long",
         SHARED | LIVE),
 
     TEXTS("trust.publishers", trust_publishers, "",

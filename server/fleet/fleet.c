@@ -9,6 +9,7 @@
 #include "server/fleet/configurations/cleanup.h"
 #include "server/fleet/configurations/followers.h"
 #include "server/fleet/configurations/replicas.h"
+#include "server/fleet/files/file_copies.h"
 #include "server/fleet/holds/holds.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/fleet/image_modules.h"
@@ -103,7 +104,8 @@ static void on_labels_changed(void *arg)
     node_settings_note_labels(f->settings);
 }
 
-enum err fleet_open(struct fleet *f, struct hosts *hosts, struct errmsg *em)
+enum err fleet_open(struct fleet *f, struct hosts *hosts,
+                    struct cluster_files *files, struct errmsg *em)
 {
     enum err e;
 
@@ -142,11 +144,16 @@ enum err fleet_open(struct fleet *f, struct hosts *hosts, struct errmsg *em)
                                       f->listener_arg},
             &f->rollouts);
     if (e == ERR_OK)
+        e = file_copies_new(
+            &(struct file_copies_config){f->node, files, f->hosts,
+                                         copies_survey(f->copies), f->settings},
+            &f->file_copies);
+    if (e == ERR_OK)
         e = holds_new(
-            &(struct holds_config){f->node, f->hosts, copies_survey(f->copies),
-                                   f->leases, f->overlays,
-                                   node_kv_consensus(f->kv), f->configs,
-                                   f->config_replicas, f->rollouts},
+            &(struct holds_config){
+                f->node, f->hosts, copies_survey(f->copies), f->leases,
+                f->overlays, node_kv_consensus(f->kv), f->configs,
+                f->config_replicas, f->rollouts, f->file_copies},
             &f->holds);
     if (e == ERR_OK)
         e = imports_new(
@@ -199,6 +206,7 @@ void fleet_tick_second(struct fleet *f)
 {
     if (!is_open(f))
         return;
+    file_copies_tick(f->file_copies);
     configs_tick(f->configs);
     config_replicas_tick(f->config_replicas);
     config_cleanup_tick(f->config_cleanup);
@@ -213,6 +221,7 @@ void fleet_tick_second(struct fleet *f)
 void fleet_begin_stop(struct fleet *f)
 {
     holds_stop(f->holds);
+    file_copies_stop(f->file_copies);
 }
 
 void fleet_stop_reads(struct fleet *f)
@@ -229,8 +238,12 @@ void fleet_close_logins(struct fleet *f)
 
 void fleet_close(struct fleet *f)
 {
+    fleet_begin_stop(f);
     stop_stage_set("drains");
     holds_close(f->holds);
+    stop_stage_set("the copies of files");
+    file_copies_free(f->file_copies);
+    f->file_copies = NULL;
     stop_stage_set("NBD connections");
     nbd_free(f->nbd);
     f->nbd = NULL;

@@ -17,6 +17,7 @@
 #include "server/fleet/configurations/configs.h"
 
 struct api;
+struct cluster_files;
 struct config;
 struct fleet;
 struct hosts;
@@ -46,10 +47,10 @@ ERR_RESULT enum err fleet_new(const struct fleet_listener *listener, void *arg,
  * holds on every blob as unknown, so that it removes nothing that the fleet needs. */
 void fleet_attach(struct fleet *f, struct node *node);
 
-/* `hosts` is borrowed until fleet_free(). Returns the error of the first module that fails to open;
+/* `hosts` and `files` are borrowed until fleet_free(). Returns the error of the first module that fails to open;
  * only some of them set `em`. */
 ERR_RESULT enum err fleet_open(struct fleet *f, struct hosts *hosts,
-                               struct errmsg *em);
+                               struct cluster_files *files, struct errmsg *em);
 
 /* Apply the cluster's users and tokens to `api`, which is borrowed until fleet_close_logins(). Call this
  * before api_start(). Errors as for cluster_access_new(). */

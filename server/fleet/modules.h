@@ -32,6 +32,7 @@ struct fleet {
     struct config_cleanup *config_cleanup;
     struct config_followers *config_followers;
     struct rollouts *rollouts;
+    struct file_copies *file_copies;
     struct holds *holds;
     uint64_t config_failures; /* that this node's followers have reported */
 

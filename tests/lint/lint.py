@@ -26,7 +26,7 @@ P2P = {*LOW, "formats", "limits", "store", "quic", "discovery", "blobs",
 NODE = {*P2P, "server/config", "server/auth", "server/node"}
 KEYS = {"images", "raft", *fleet("kv")}
 FLEET = KEYS | fleet("release", "hosts", "configurations", "rollout", "holds",
-                     "import", "nbd", "access")
+                     "import", "nbd", "access", "files")
 API = {*NODE, "unpack", "delta", "server/origin", "server/http", "server/files",
        "server/services", "server/logs", "server/forward", "server/uploads",
        "server/findings", "server/daemon.h", "server/fleet/modules.h"}
@@ -78,8 +78,9 @@ ARROWS: dict[str, set[str]] = {
     "server/fleet/configurations": {*NODE, *KEYS, *fleet("release", "hosts")},
     "server/fleet/rollout": {*NODE, *KEYS,
                              *fleet("release", "hosts", "configurations")},
+    "server/fleet/files": {*NODE, *KEYS, "server/files", *fleet("hosts")},
     "server/fleet/holds": {*NODE, *KEYS, *fleet(
-        "release", "hosts", "configurations", "rollout")},
+        "release", "hosts", "configurations", "rollout", "files")},
     "server/fleet/access": {*NODE, "server/http", *fleet("release")},
     "server/findings": {*NODE, *FLEET - fleet("import"), "server/http",
                         "server/services", "server/logs", "server/daemon.h",

@@ -1,7 +1,8 @@
 /* The part of a member that may leave: finding the content of which it has the last copy, and handing
  * that content to successors. Only the member itself knows its files.
  *
- * A round reads the inventory page by page. For each page, it asks the other members in the order of
+ * A round begins with an audit of the files, whose copies server/fleet/files makes.
+ * It then reads the inventory page by page. For each page, it asks the other members in the order of
  * their ranks what they keep. If the node is draining, it then offers the rest to them in the same
  * order. Both steps are repeated for tags that need another name.
  * Rounds are repeated during a drain, and keep no state, so a drain survives any restart. */
@@ -17,6 +18,7 @@
 #include "base/text.h"
 #include "documents/documents.h"
 #include "images/drain.h"
+#include "server/fleet/files/file_copies.h"
 #include "server/fleet/holds/holds_int.h"
 #include "server/fleet/hosts/hosts.h"
 #include "server/node/node.h"
@@ -57,6 +59,7 @@ struct handover_round {
     uint64_t started_ms;
     struct member_rank *members; /* those that have not failed in this round */
     size_t members_len;
+    struct copy_audit audit;
     struct store_inventory inventory;
     struct loss_list losses;
 
@@ -110,8 +113,11 @@ static struct inventory_mark read_mark(const struct holds *h)
     store_get_stats(h->cfg.node->store, &s);
     return (struct inventory_mark){
         s.blobs_complete + s.blobs_partial - s.cached,
-        s.bytes_complete + s.bytes_partial - s.bytes_cached, s.tags,
-        h->doc_writes, handover_is_draining(h)};
+        s.bytes_complete + s.bytes_partial - s.bytes_cached,
+        s.tags,
+        file_copies_count_gains(h->cfg.file_copies),
+        h->doc_writes,
+        handover_is_draining(h)};
 }
 
 static bool is_latest_current(const struct holds *h)
@@ -542,6 +548,44 @@ static void read_page(struct handover_round *r)
     store_read_inventory(r->holds->cfg.node->store, &r->inventory, on_page, r);
 }
 
+/* ---- files ------------------------------------------------------------------*/
+
+/* If memory runs out, the loss is still counted. */
+static void add_file(struct copy_audit *a, const struct file_state *s,
+                     enum copy_risk risk)
+{
+    static const enum loss_state states[] = {
+        [RISK_COPYING] = LOSS_COPYING, [RISK_NO_SOURCE] = LOSS_NO_SOURCE,
+        [RISK_DAMAGED] = LOSS_DAMAGED, [RISK_NO_SPACE] = LOSS_NO_SPACE,
+        [RISK_FAILED] = LOSS_FAILED,   [RISK_OFFLINE] = LOSS_OFFLINE,
+        [RISK_NO_NODE] = LOSS_NO_NODE};
+    struct handover_round *r = LIST_ENTRY(a, struct handover_round, audit);
+    struct loss loss = {.kind = s->entry.kind == FILE_FOLDER ? HOLD_FOLDER
+                                                             : HOLD_FILE,
+                        .state = states[risk],
+                        .bytes = s->has_content ? s->allocated : s->entry.size,
+                        .count = 1};
+
+    utf8_copy_text(loss.name, sizeof loss.name, s->entry.name,
+                   strlen(s->entry.name));
+    (void)!loss_list_add(&r->losses, &loss);
+}
+
+static void on_files_audited(struct copy_audit *a, enum err e)
+{
+    struct handover_round *r = LIST_ENTRY(a, struct handover_round, audit);
+
+    r->losses.is_provisional |=
+        !r->is_draining &&
+        store_files_totals(r->holds->cfg.node->store).rows > 0;
+    if (e == ERR_OK)
+        read_page(r);
+    else
+        end_round(r, e);
+}
+
+/* ---- rounds -----------------------------------------------------------------*/
+
 /* Members that are drained together must not rely on each other. This site's members come first. */
 static enum err list_members(struct handover_round *r)
 {
@@ -588,7 +632,11 @@ static void start_round(struct holds *h)
     h->round = r;
     LIST_FOREACH (it, tmp, &h->askers)
         LIST_ENTRY(it, struct asker, node)->is_covered = true;
-    read_page(r);
+    r->audit = (struct copy_audit){.is_draining = r->is_draining,
+                                   .found = add_file,
+                                   .done = on_files_audited};
+    file_copies_assume_drain(h->cfg.file_copies, r->is_draining);
+    file_copies_audit(h->cfg.file_copies, &r->audit);
 }
 
 void handover_tick(struct holds *h)
@@ -603,6 +651,7 @@ void handover_tick(struct holds *h)
         return;
     if (survey_is_draining(h->cfg.survey, &h->cfg.node->key.id))
         h->told_until_ms = 0;
+    file_copies_assume_drain(h->cfg.file_copies, handover_is_draining(h));
     if (!handover_is_draining(h) || h->undrained_ms == 0)
         h->undrained_ms = now_ms(h);
     if (!h->latest_mark.is_draining || !handover_is_draining(h))

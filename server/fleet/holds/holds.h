@@ -20,6 +20,7 @@
 struct config_replicas;
 struct configs;
 struct consensus;
+struct file_copies;
 struct holds;
 struct leases;
 struct node;
@@ -37,6 +38,7 @@ struct holds_config {
     struct configs *configs;
     struct config_replicas *config_replicas;
     struct rollouts *rollouts;
+    struct file_copies *file_copies;
 };
 
 /* ERR_NOMEM. If `*out` is set, it must be closed and freed even then. */

@@ -16,7 +16,7 @@
 
 /* Differs after a user has added or tagged content, or after a drain has begun or ended. */
 struct inventory_mark {
-    uint64_t blobs, bytes, tags, doc_writes, is_draining;
+    uint64_t blobs, bytes, tags, files, doc_writes, is_draining;
 };
 
 struct holds {

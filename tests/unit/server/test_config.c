@@ -460,6 +460,7 @@ TEST(config, only_these_settings_are_shared)
         "peers.max_links peers.ping_interval peers.dead_after "
         "peers.retry_max peers.connect_timeout peers.forget_after "
         "peers.reconnect topology.interval cluster.expire_after "
+        "files.copies "
         "images.prefetch images.grace store.quota store.min_free "
         "store.eviction store.scrub_interval transfers.max_concurrent "
         "transfers.compression transfers.history transfers.max_attempts "

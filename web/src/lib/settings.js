@@ -8,7 +8,7 @@ export const commonSettings = ['node.name', 'node.labels', 'data_dir', 'store.qu
 
 /** The first parts of the names of each subject. */
 export const subjects = {
-  Storage: ['store', 'blobs'],
+  Storage: ['store', 'blobs', 'files'],
   Transfers: ['limits', 'transfers', 'serve', 'workers'],
   Images: ['images', 'import', 'trust', 'nbd'],
   Cluster: ['cluster', 'access', 'docs'],
