@@ -782,13 +782,16 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
       summary: Delete a blob
-      description: The share of the blob ends with it.
+      description: |
+        The share of the blob ends with it. The files that this node wrote with this content are
+        deleted in the whole cluster. A copy of another member's file fails with `blob_tagged`.
       parameters:
         - name: force
           in: query
           description: |
             Delete the blob even if it has tags, which are removed with it, or if a document
-            entry refers to it. Deleting an image replica also requires the scope
+            entry refers to it. The copy of another member's file is deleted too, and fetched again.
+            Deleting an image replica also requires the scope
             `images:write`, and fails with `last_replica` unless another online node has a
             replica. Deleting a revision of a configuration requires `admin`, and deleting one of
             its files fails with `config_in_use`.
@@ -796,7 +799,8 @@ paths:
         - name: name
           in: query
           description: |
-            Remove only this file name. The content and its share stay while the blob has another
+            Remove only this file name, and the file of that name if this node wrote it with this
+            content. The content and its share stay while the blob has another
             name and is not cached, or while a folder, a document, an image or a VM needs it, even
             with `force`. With `force`, the last name also removes the user's tags. The status is
             404 if the blob lacks the name. Without this parameter, the blob is deleted with all
@@ -912,10 +916,10 @@ paths:
       summary: List the blocks that the upload of a file can omit
       description: |
         The base is the newest local file with this name or tag, or the file at this path of an
-        earlier folder. Without one, the node searches the full members for the name.
+        earlier folder. Without one, the node fetches the cluster's file of that name.
       parameters:
         - {name: path, in: query, description: "The file name, or the path in a collection.", schema: {type: string}, example: data/dump.sql}
-        - {name: tag, in: query, description: The tag that the file will get., schema: {type: string}, example: nightly}
+        - {name: tag, in: query, description: "The tag, or the name in the cluster, that the file or its folder will get.", schema: {type: string}, example: nightly}
         - {$ref: "#/components/parameters/BaseAllocated"}
         - {$ref: "#/components/parameters/BaseSample"}
       responses:
@@ -1664,7 +1668,8 @@ paths:
       summary: Get the reasons for which this node keeps a file
       description: |
         Includes the holds on the folders that contain the file. The space is freed when all holds
-        are released. Of the file names of one content, the newest 64 are listed.
+        are released. A `file` or `folder` is either a name of the cluster, of which at most 64 are
+        listed, or a blob that is kept by its hash. A tag and the file that it wrote are one hold.
       responses:
         "200":
           description: The holds.
@@ -2311,7 +2316,18 @@ paths:
         The blob does not have to be on this node yet. The tags `image:NAME:VERSION` and
         `image-lease:HASH` belong to images, and `config:NAME:HASH` to configurations; every
         operation that sets a tag refuses them with `tag_reserved`.
+
+        If the content is complete on this node, the operation also writes the cluster's file of that
+        name. So do uploads with `tag` or `name`, except with `keep=cache`, and transfers with a tag.
+        A name that no file can have, or that conflicts with a folder, writes no file. After any
+        other error, the tag is set, and the repeated request writes the file.
       parameters:
+        - name: keep
+          in: query
+          description: |
+            With `tag`, cached content becomes a cached file again when its last tag or file ends. The
+            content must be complete on this node. Otherwise, it stays until it is deleted.
+          schema: {type: string, enum: [tag]}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
         - {$ref: "#/components/parameters/ContentDigest"}
@@ -2338,6 +2354,7 @@ paths:
       tags: [tags]
       summary: Remove a tag and keep the blob
       description: |
+        The cluster's file of that name is deleted too, if this node wrote it with the tag's content.
         Removing the tag of a lease fails with `tag_reserved`. The same applies to the tag of a
         replica while its image exists.
       parameters:
@@ -10247,7 +10264,8 @@ components:
     FileNames:
       type: array
       description: >-
-        File names that the blob was added under, newest first, at most 64. The blob may have
+        File names that the blob was added under, newest first, at most 64. The last segments of
+        the files that this node keeps it for follow, and then the names of downloads. The blob may have
         more; in `/resolve`, a local blob always lists the name that matched. U+FFFD
         stands for bytes that are not UTF-8.
       items: {type: string}

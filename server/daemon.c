@@ -18,6 +18,7 @@
 #include "server/api/blobs/hits.h"
 #include "server/api/cluster/node_names.h"
 #include "server/api/files/name_import.h"
+#include "server/api/files/tag_rules.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
@@ -272,6 +273,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         daemon_free(d);
         return e;
     }
+    transfers_on_labelled(d->node->transfers, tag_rules_write_transfer, d);
     tick_logs(d);
     start_ticks(d, TICK_MS);
     *out = d;
@@ -546,6 +548,7 @@ void daemon_free(struct daemon *d)
     own_log_close(d->log);
     name_import_free(d->name_import);
     file_list_free(d->files);
+    d->files = NULL; /* the store may still call back */
     node_close(d->node);
     resumables_free(d->uploads);
     fleet_free(d->fleet);

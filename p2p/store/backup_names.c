@@ -53,12 +53,14 @@ static bool find_text(sqlite3 *db, const char *sql, const struct hash *h,
     return is_found;
 }
 
-/* Without a name or a tag, `out` is the hash, and the result is false. */
+/* Without a file, a name or a tag, `out` is the hash, and the result is false. */
 static bool find_own_name(sqlite3 *db, const struct hash *h,
                           char out[static NAME_SIZE])
 {
     hash_format(h, out);
-    return find_text(db,
+    return find_text(db, "SELECT min(name) FROM file_rows WHERE hash = ?1", h,
+                     out) ||
+           find_text(db,
                      "SELECT name FROM names WHERE hash = ?1 "
                      "ORDER BY added_ms DESC",
                      h, out) ||

@@ -1075,10 +1075,11 @@ void store_measure_cache(struct store *s, store_done_fn *done, void *arg)
  *
  * A file of a collection that goes is not deleted here, but with its collection. */
 
-/* Everything that no tag, no document and, if ?1, nobody who added it needs. A replaced value of
+/* Everything that no tag, no file, no document and, if ?1, nobody who added it needs. A replaced value of
  * a document is omitted: it is removed in the background, with or without pruning. */
 #define UNNEEDED                                                               \
     "WITH RECURSIVE needed(hash) AS (SELECT hash FROM tags "                   \
+    "UNION SELECT hash FROM file_rows "                                        \
     "UNION SELECT hash FROM doc_entries WHERE size <> 0 "                      \
     "UNION SELECT hash FROM blobs WHERE ?1 AND owner IN (0, 2) "               \
     "UNION SELECT child FROM children JOIN needed ON parent = needed.hash) "   \

@@ -37,11 +37,13 @@ struct store;
     "SELECT hash, size, state, held, added_ms, holes FROM blobs "              \
     "INDEXED BY " index " WHERE hash > ?1 AND owner <> 1 "
 
-/* The file names that the rows of files give to a blob, the newest first. The limit bounds the cost for
- * content that thousands of files share. base_name() is defined in db.c. */
+/* The file names that the rows of files give to a blob, the newest first. The file of a tag gives none.
+ * The limit bounds the cost for content that thousands of files share. base_name() is defined in db.c. */
 #define DB_NAMES_OF_FILES(hash)                                                \
     "SELECT base FROM (SELECT base_name(name, file_name) AS base, version "    \
-    "FROM file_rows WHERE hash = " hash " LIMIT 64) WHERE base NOT NULL "      \
+    "FROM file_rows r WHERE hash = " hash " AND NOT EXISTS (SELECT 1 FROM "    \
+    "tags WHERE name = CAST(r.name AS TEXT) AND hash = r.hash) LIMIT 64) "     \
+    "WHERE base NOT NULL "                                                     \
     "ORDER BY version DESC, base"
 
 /* X(NAME, text): the statement DB_NAME. All are prepared when the database is
@@ -165,9 +167,10 @@ struct store;
     X(NAME_ADD_COPY, "INSERT INTO names (hash, name, added_ms) "               \
                      "VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE "              \
                      "SET added_ms = ?3 WHERE added_ms < 0")                   \
-    X(NAME_OTHERS, "SELECT EXISTS (SELECT 1 FROM names WHERE hash = ?1 "       \
-                   "AND name <> ?2), EXISTS (SELECT 1 FROM names "             \
-                   "WHERE hash = ?1 AND name = ?2)")                           \
+    X(NAME_OTHERS,                                                             \
+      "SELECT EXISTS (SELECT 1 FROM names WHERE hash = ?1 "                    \
+      "AND name <> ?2), EXISTS (SELECT 1 FROM names "                          \
+      "WHERE hash = ?1 AND name = ?2), EXISTS (" DB_NAMES_OF_FILES("?1") ")")  \
     X(NAME_DELETE, "DELETE FROM names WHERE hash = ?1 AND name = ?2")          \
     X(NAME_BACKDATE, "UPDATE names SET added_ms = max(?2 - 1, 0) "             \
                      "WHERE name = ?1 AND added_ms >= ?2")                     \

@@ -248,21 +248,40 @@ static enum err hand_over(struct remove_op *op, struct db *db,
     return row_put(db, &op->hash, old, &new);
 }
 
-/* ERR_NOT_FOUND: the blob does not have this name. */
-static enum err find_name(struct db *db, const struct hash *h, const char *name,
-                          bool *has_others)
+struct other_names {
+    bool of_blob, of_files;
+};
+
+/* ERR_NOT_FOUND: the blob does not have the name. */
+static enum err find_name(const struct remove_op *op, struct db *db,
+                          struct other_names *others)
 {
+    const char *name = op->naming->name;
     sqlite3_stmt *st = db_stmt(db, DB_NAME_OTHERS);
     enum err e;
 
-    db_bind_hash(st, 1, h);
+    db_bind_hash(st, 1, &op->hash);
     sqlite3_bind_blob(st, 2, name, (int)strlen(name), SQLITE_STATIC);
     e = db_find(db, st);
-    *has_others = e == ERR_OK && sqlite3_column_int(st, 0) != 0;
-    if (e == ERR_OK && sqlite3_column_int(st, 1) == 0)
+    if (e != ERR_OK)
+        return e;
+    others->of_blob = sqlite3_column_int(st, 0) != 0;
+    others->of_files = sqlite3_column_int(st, 2) != 0;
+    if (sqlite3_column_int(st, 1) == 0 && !op->naming->was_file)
         e = ERR_NOT_FOUND;
     sqlite3_reset(st);
     return e;
+}
+
+/* ERR_CONFLICT: the blob has a tag. */
+static enum err refuse_tagged(struct db *db, const struct hash *h)
+{
+    char **tags;
+    size_t len;
+    enum err e = tag_rows_of(db, h, &tags, &len);
+
+    free(tags);
+    return e == ERR_OK && len > 0 ? ERR_CONFLICT : e;
 }
 
 /* `is_named`: a collection or a document refers to the blob. */
@@ -291,9 +310,10 @@ static enum err delete_last_name(struct remove_op *op, struct db *db,
 static enum err delete_name(struct job *j, struct db *db)
 {
     struct remove_op *op = to_remove(j);
-    bool has_others, is_named = false;
+    struct other_names others = {0};
+    bool is_named = false;
     struct row row;
-    enum err e = find_name(db, &op->hash, op->naming->name, &has_others);
+    enum err e = find_name(op, db, &others);
 
     if (e == ERR_OK)
         e = row_get(db, &op->hash, &row);
@@ -305,11 +325,13 @@ static enum err delete_name(struct job *j, struct db *db)
         return ERR_CONFLICT;
     op->size = row.size;
     /* The names of a cached file are not references. */
-    if (!has_others || row.owner == ROW_CACHED)
+    if (!others.of_files && (!others.of_blob || row.owner == ROW_CACHED))
         return delete_last_name(op, db, is_named);
     op->stays = true;
     if (!op->force)
-        e = delete_tags(op, db); /* only to refuse a tagged blob */
+        e = refuse_tagged(db, &op->hash);
+    if (e == ERR_OK && !others.of_blob)
+        e = hand_over(op, db, &row, ROW_HELD);
     return e == ERR_OK ? name_row_delete(db, &op->hash, op->naming->name) : e;
 }
 

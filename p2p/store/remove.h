@@ -1,7 +1,7 @@
 /* The gate: the one place that decides whether a blob is deleted.
  *
- * Identical bytes are stored once, and can have many references. Names, tags, collections and document
- * entries are stored, and the gate reads them in the transaction of the deletion. Other holds are
+ * Identical bytes are stored once, and can have many references. Names, tags, the rows of files,
+ * collections and document entries are stored, and the gate reads them in the transaction of the deletion. Other holds are
  * computed by the store's owner. Only a request for the content itself may end another reference:
  *
  *     request                 stored references              computed holds
@@ -33,6 +33,8 @@ void store_set_holds(struct store *s, store_holds_fn *fn, void *arg);
 struct name_deletion {
     const char *name;
     bool force;
+    bool
+        was_file; /* the caller has deleted the file of this name, so the blob may lack it */
     /* Does a forced removal of the last name delete this tag? Runs on the store thread. */
     bool (*is_user_tag)(const char *tag);
 };

@@ -63,6 +63,68 @@ static void end_or_publish(struct transfer *t)
     transfer_publish_import(t);
 }
 
+static void on_labels_reported(enum err e, void *arg)
+{
+    struct tag_put *put = arg;
+    struct transfer *t = put != NULL ? put->transfer : NULL;
+
+    free(put);
+    if (t == NULL)
+        return;
+    t->tagging = NULL;
+    if (e == ERR_OK)
+        end_or_publish(t);
+    else if (e != ERR_CLOSED)
+        fail_for_good(t, e, "write the file");
+}
+
+static struct transfer_labels get_labels(const struct transfer *t)
+{
+    bool has_name = t->import != NULL && t->import->saved.image[0] == '\0' &&
+                    t->keep != TRANSFER_KEEP_CACHE;
+
+    return (struct transfer_labels){.hash = t->hash,
+                                    .is_sequence = t->is_sequence,
+                                    .tag = t->tag,
+                                    .name = has_name ? t->name : "",
+                                    .created_ms = t->created_ms};
+}
+
+static void report_labels(struct transfer *t)
+{
+    const struct transfer_labels labels = get_labels(t);
+    const struct transfers *ts = t->transfers;
+    bool has_labels = *labels.tag != '\0' || *labels.name != '\0';
+
+    t->are_labels_due = has_labels && ts->labelled == NULL;
+    if (!has_labels || ts->labelled == NULL) {
+        end_or_publish(t);
+        return;
+    }
+    t->tagging = calloc(1, sizeof *t->tagging);
+    if (t->tagging == NULL) {
+        fail_for_good(t, ERR_NOMEM, "write the file");
+        return;
+    }
+    t->tagging->transfer = t;
+    ts->labelled(&labels, on_labels_reported, t->tagging, ts->labelled_arg);
+}
+
+void transfers_on_labelled(struct transfers *ts, transfers_labelled_fn *fn,
+                           void *arg)
+{
+    ts->labelled = fn;
+    ts->labelled_arg = arg;
+    LIST_FOREACH (it, tmp, &ts->transfers) {
+        struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+        const struct transfer_labels labels = get_labels(t);
+
+        if (t->are_labels_due)
+            fn(&labels, on_labels_reported, NULL, arg);
+        t->are_labels_due = false;
+    }
+}
+
 static void on_tagged(enum err e, void *arg)
 {
     struct tag_put *put = arg;
@@ -73,7 +135,7 @@ static void on_tagged(enum err e, void *arg)
         return;
     t->tagging = NULL;
     if (e == ERR_OK)
-        end_or_publish(t);
+        report_labels(t);
     else
         fail_for_good(t, e, "set the tag");
 }
@@ -120,7 +182,7 @@ static void store_given_name(struct transfer *t)
     store_add_names(t->transfers->cfg.store, &n->naming, 1, on_name_stored, n);
 }
 
-/* All is held: store the name, set the tag, then end. */
+/* All is held: store the name, set the tag, report both, then end. */
 static void complete_transfer(struct transfer *t)
 {
     /* A slow download must not outdate a tag that another member has set meanwhile. */
@@ -134,7 +196,7 @@ static void complete_transfer(struct transfer *t)
         return;
     }
     if (t->tag[0] == '\0') {
-        end_or_publish(t);
+        report_labels(t);
         return;
     }
     put = calloc(1, sizeof *put);

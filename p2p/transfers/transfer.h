@@ -302,3 +302,21 @@ struct transfer_counts transfer_count(const struct transfers *ts);
  * any more. There is one; NULL removes it. */
 typedef void transfer_listener_fn(const struct transfer_info *info, void *arg);
 void transfer_listen(struct transfers *ts, transfer_listener_fn *fn, void *arg);
+
+/* What a transfer has stored for a user besides its content. The strings are borrowed for the call. */
+struct transfer_labels {
+    struct hash hash;
+    bool is_sequence;
+    const char *tag;     /* "": none */
+    const char *name;    /* of a kept import; "": none */
+    uint64_t created_ms; /* of the transfer; wall clock */
+};
+
+/* `fn` runs for each transfer with such labels, which ends only after `done`. An error fails the transfer,
+ * except that ERR_CLOSED leaves it to the next start. `fn` also runs, inside this call, for restored
+ * transfers that have already completed. */
+typedef void transfers_labelled_fn(const struct transfer_labels *labels,
+                                   store_done_fn *done, void *done_arg,
+                                   void *arg);
+void transfers_on_labelled(struct transfers *ts, transfers_labelled_fn *fn,
+                           void *arg);

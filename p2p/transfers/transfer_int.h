@@ -93,6 +93,8 @@ struct transfers {
     uint64_t alarm_ms;    /* when it fires; UINT64_MAX: not at all */
     transfer_listener_fn *listener;
     void *listener_arg;
+    transfers_labelled_fn *labelled;
+    void *labelled_arg;
     struct list parallel; /* the sources with `is_parallel` that are in use */
 };
 
@@ -125,6 +127,7 @@ struct transfer {
     bool is_transient;     /* see transfer_request */
     bool is_bare_hash;     /* the same */
     bool is_background;    /* see background.h */
+    bool are_labels_due;   /* it has completed before transfers_on_labelled() */
     bool is_restored;      /* from the store, at the start of the node */
     bool is_name_saved;    /* by transfer_save_name() */
     struct naming *naming; /* looks for the name */

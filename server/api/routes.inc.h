@@ -276,8 +276,8 @@ ROUTE("GET", V1 "/tags/{name}/content/{+path}", "getTagFile",
       handle_tag_content, .node = {NODE_IN_QUERY, NAMES_OF_PEERS, "owner"})
 ROUTE("GET", V1 "/tags/{*name}", "getTag", "", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_get)
-ROUTE_IF("PUT", V1 "/tags/{*name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,
-         handle_tag_put, .forwarded = WRITE_ALLOWED)
+ROUTE_IF("PUT", V1 "/tags/{*name}", "putTag", "keep", BODY_JSON,
+         SCOPE_BLOBS_WRITE, handle_tag_put, .forwarded = WRITE_ALLOWED)
 ROUTE_IF("DELETE", V1 "/tags/{*name}", "deleteTag", "", BODY_NONE,
          SCOPE_BLOBS_WRITE, handle_tag_delete, .forwarded = WRITE_ALLOWED)
 

@@ -371,9 +371,9 @@ static char *format_added(const struct store_added *added)
                : NULL;
 }
 
-static void on_stored(enum err e, const struct store_added *added, void *arg)
+void resumable_conclude(struct upload_request *r, enum err e)
 {
-    struct upload_request *r = arg;
+    const struct store_added *added = &r->added;
     struct resumable *u = r->upload;
     struct resumables *all = u->table;
 
@@ -381,7 +381,6 @@ static void on_stored(enum err e, const struct store_added *added, void *arg)
         (r->state.result = format_added(added)) == NULL)
         e = ERR_NOMEM;
     r->store_err = e;
-    r->state.hash = added->hash;
     r->state.is_stored = e == ERR_OK;
     if (e == ERR_OK && !all->is_closed)
         r->stored = store_peek(all->store, &added->hash);
@@ -392,6 +391,18 @@ static void on_stored(enum err e, const struct store_added *added, void *arg)
         all->steps++;
     else
         end_request(r, record_outcome(r));
+}
+
+static void on_stored(enum err e, const struct store_added *added, void *arg)
+{
+    struct upload_request *r = arg;
+
+    r->added = *added;
+    r->state.hash = added->hash;
+    if (e == ERR_OK)
+        r->on_stored(r);
+    else
+        resumable_conclude(r, e);
 }
 
 static void on_action_done(enum err e, void *arg)

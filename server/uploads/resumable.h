@@ -93,6 +93,9 @@ struct upload_request {
     enum upload_action action;
     uint64_t writer, offset;
     struct upload_target target; /* for UPLOAD_END */
+    /* For UPLOAD_END: runs when the content is stored as `state.hash`, and must call resumable_conclude().
+     * Until then, the upload does not count as finished. */
+    void (*on_stored)(struct upload_request *r);
     char *result; /* allocated; set to NULL if the upload takes it over */
     const atomic_bool
         *has_client_left; /* borrowed until `done`; NULL: no client */
@@ -108,11 +111,15 @@ struct upload_request {
 
     struct list queued; /* private, as are the next fields */
     enum err store_err;
+    struct store_added added;
     struct blob *stored;
 };
 
 /* Queue the request, which is borrowed until its `done` runs. */
 void resumable_submit(struct upload_request *r);
+
+/* End the step `on_stored`. After an error, the client can repeat its last request. */
+void resumable_conclude(struct upload_request *r, enum err e);
 
 /* [any] Returns false if `writer` was dismissed. Otherwise it may use `*add` until
  * resumable_unlock(). `*add` is NULL if the upload has all its bytes, which must then be ignored. */

@@ -290,6 +290,19 @@ static bool is_readable(const struct file_entry *entry)
     return file_entry_read(&c, &copy);
 }
 
+static enum err check_tag(struct db *db, const struct store_tag *expected)
+{
+    struct store_tag tag;
+    enum err e = tag_row_get(db, expected->name, &tag);
+
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND ? ERR_MISMATCH : e;
+    return hash_equal(&tag.hash, &expected->hash) &&
+                   tag.is_sequence == expected->is_sequence
+               ? ERR_OK
+               : ERR_MISMATCH;
+}
+
 /* `old` is the stored entry, or NULL. */
 static enum err check_write(struct change_op *op, struct db *db,
                             const struct file_entry *old)
@@ -308,7 +321,9 @@ static enum err check_write(struct change_op *op, struct db *db,
         return current == NULL || file_entry_compare(&w->entry, current) > 0
                    ? ERR_OK
                    : ERR_EXISTS;
-    if (w->test != NULL)
+    if (w->tag != NULL)
+        e = check_tag(db, w->tag);
+    if (e == ERR_OK && w->test != NULL)
         e = w->test(w->previous.kind != FILE_DELETED ? &w->previous : NULL,
                     w->test_arg);
     return e == ERR_OK ? check_folders(db, w) : e;

@@ -99,6 +99,9 @@ struct file_put {
      * `current` is NULL if the name has no entry, or a tombstone. May be NULL. */
     enum err (*test)(const struct file_entry *current, void *arg);
     void *test_arg;
+    /* The write follows this tag of the entry's name, and fails with ERR_MISMATCH if the tag has changed
+     * meanwhile. May be NULL. */
+    const struct store_tag *tag;
     bool
         keeps_tag; /* otherwise, a user's tag of that name is moved or removed */
     /* Result: the entry that was current; a tombstone if there was none. After ERR_CONFLICT, the entry

@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/text.h"
 #include "store/blob_int.h"
 #include "store/doc.h"
@@ -31,7 +32,7 @@
 
 #define BLOB_COLUMNS(content)                                                  \
     "SELECT b.hash, b.owner, " NAMED_IS_SEQUENCE ", " NAMED_NAME ", " content  \
-    ", b.state > 0, EXISTS (SELECT 1 FROM names WHERE hash = b.hash) "
+    ", b.state > 0 "
 
 /* These four columns read every file of a collection. */
 #define CONTENT_COLUMNS                                                        \
@@ -61,6 +62,11 @@ static const char labels_sql[] =
     "SELECT * FROM (SELECT 1, name, added_ms FROM names WHERE hash = ?1 AND "
     "added_ms >= 0 ORDER BY added_ms DESC, name LIMIT ?2) "
     "ORDER BY 1 DESC, 3 DESC";
+
+static const char files_sql[] =
+    "SELECT r.name, r.kind = 2, ifnull(e.writer, r.writer), e.hash IS r.hash "
+    "FROM file_rows r LEFT JOIN file_entries e USING (name) "
+    "WHERE r.hash = ?1 ORDER BY r.name LIMIT 64";
 
 #define VALUE_COLUMNS "SELECT e.hash, d.id, d.name, e.size, "
 
@@ -164,8 +170,8 @@ static enum err add_labels(struct reasons_op *op,
                            const struct store_reason *blob, bool is_requested,
                            bool *has_name)
 {
-    /* A drain needs every name. In a report, they would displace the other reasons. */
-    int names_max = op->inventory != NULL ? -1 : NAMES_PER_BLOB;
+    /* A drain needs every name. In a report, they are one hold, which is released by its hash. */
+    int names_max = op->inventory != NULL ? -1 : 1;
     struct store_reason r = *blob;
     enum err e = ERR_OK;
     int rc;
@@ -190,7 +196,6 @@ static enum err read_blob(struct reasons_op *op, sqlite3_stmt *st)
     enum row_owner owner = (enum row_owner)sqlite3_column_int(st, 1);
     bool is_noted = sqlite3_column_int(st, 7) != 0, has_name = false;
     struct store_reason r = {.is_sequence = sqlite3_column_int(st, 2) != 0,
-                             .has_file_name = sqlite3_column_int(st, 9) != 0,
                              .bytes = db_column_u64(st, 4),
                              .children = db_column_u64(st, 5),
                              .is_damaged = sqlite3_column_int(st, 6) != 0};
@@ -385,6 +390,24 @@ static enum err find_ancestors(struct reasons_op *op, struct ancestry *a)
     return e;
 }
 
+/* `op->hash` is the blob. */
+static enum err read_file(struct reasons_op *op, sqlite3_stmt *st)
+{
+    const void *name = sqlite3_column_blob(st, 0);
+    size_t len = (size_t)sqlite3_column_bytes(st, 0);
+    struct store_reason r = {.kind = REASON_FILE,
+                             .hash = op->hash,
+                             .is_sequence = sqlite3_column_int(st, 1) != 0,
+                             .is_current = len <= STORE_NAME_MAX &&
+                                           sqlite3_column_int(st, 3) != 0};
+
+    if (name == NULL || sqlite3_column_bytes(st, 2) != NODE_ID_LEN)
+        return ERR_CORRUPT;
+    memcpy(r.name, name, min_u64(len, STORE_NAME_MAX));
+    memcpy(&r.writer, sqlite3_column_blob(st, 2), NODE_ID_LEN);
+    return add_reason(op, &r);
+}
+
 static enum err find_reasons(struct reasons_op *op)
 {
     struct ancestry a = {.at = {op->hash}, .len = 1};
@@ -394,6 +417,10 @@ static enum err find_reasons(struct reasons_op *op)
         e = list_blobs(op, blob_sql, a.at, a.len);
     if (e == ERR_OK && a.references[0] != 0)
         e = query_hash(op, documents_sql, &op->hash, read_value);
+    for (size_t i = 0; e == ERR_OK && i < a.len; i++) {
+        op->hash = a.at[i];
+        e = query_hash(op, files_sql, &op->hash, read_file);
+    }
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 

@@ -20,7 +20,9 @@ enum store_reason_kind {
     REASON_TAG = 2,  /* `name` is a tag of the blob */
     REASON_VALUE =
         3, /* an entry of the document `doc`, called `name`, names it */
-    REASON_CACHED = 4 /* only from store_find_reasons() */
+    /* Only store_find_reasons() reports the remaining kinds. */
+    REASON_CACHED = 4,
+    REASON_FILE = 5 /* the row of the file `name` holds the blob */
 };
 
 struct store_reason {
@@ -28,21 +30,22 @@ struct store_reason {
     struct hash hash;
     char name[STORE_NAME_MAX + 1];
     struct node_id doc;
+    struct node_id writer; /* of a file */
     char key[STORE_NAME_MAX +
              1];       /* of the entry; "" if it is longer, or not text */
     uint64_t set_ms;   /* of a name or tag; wall clock */
     uint64_t bytes;    /* allocated, including the files of a collection */
     uint64_t children; /* distinct files of a collection */
     bool is_sequence;
-    bool
-        has_file_name; /* else the `name` of REASON_KEPT is only a description */
+    /* Of a file: `name` is complete, and its current version is this content. */
+    bool is_current;
     bool
         is_superseded; /* of a value (superseded.h); set only in the reasons of one blob */
     bool
         is_damaged; /* the blob or one of its files was complete, and no longer is */
 };
 
-/* The reasons of one blob are adjacent, tags first. `at` is borrowed for the call. */
+/* The reasons of one blob are adjacent, tags first; those of files come last. `at` is borrowed for the call. */
 typedef void store_reasons_fn(enum err e, const struct store_reason *at,
                               size_t len, void *arg);
 
@@ -62,8 +65,9 @@ void store_read_inventory(struct store *s, struct store_inventory *at,
                           store_reasons_fn *done, void *arg);
 void store_inventory_clear(struct store_inventory *at);
 
-/* List the reasons of a blob, and those of the collections that contain it. The list is empty if the
- * store lacks the blob. The sizes, the children and the damage of blobs are not reported.
+/* List the reasons of a blob, and those of the collections that contain it. A blob that a user keeps
+ * has one such reason, however many names it has. The list is empty if the store lacks the blob.
+ * The sizes, the children and the damage of blobs are not reported.
  * `is_cancelled` may be NULL; it is borrowed until `done`, and ends the search with ERR_CANCELLED. */
 void store_find_reasons(struct store *s, const struct hash *h,
                         const atomic_bool *is_cancelled, store_reasons_fn *done,

@@ -1,4 +1,9 @@
-/* DELETE /blobs/{hash}: the removal of a blob or of one of its names, and the reasons for a refusal. */
+/* DELETE /blobs/{hash}: the removal of a blob or of one of its names, and the reasons for a refusal.
+ *
+ *     check the holds -> delete the files that this node wrote with the content -> delete the blob
+ *
+ * A refusal must change nothing, so the checks anticipate those of the store. Only the deletion of an
+ * image's replica can be refused after a query to other nodes; it therefore precedes that of the files. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,12 +12,14 @@
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/files/holds.h"
+#include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/holds/holds.h"
 #include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/named/blob_files.h"
 #include "store/remove.h"
 
 /* Bytes of a hold's name in a refusal. The client truncates a long message. */
@@ -35,6 +42,14 @@ struct blob_delete_job {
     char image[COPIES_REF_SIZE];         /* that needs it; "": none */
     char configuration[IMAGE_NAME_SIZE]; /* likewise */
     bool is_stored, has_many_names;
+    bool ends_tags; /* the request is forced, and concerns the content itself */
+    struct blob_files files;
+    struct buf names_due; /* the entries of the files to delete */
+    size_t deleting;      /* files */
+    enum err files_err;
+    store_done_fn *after_files;
+    bool has_deleted_file;
+    bool is_copy; /* the request is refused because of files.other */
     enum obstacle_rank rank;
     struct hold_item obstacle;
     struct name_deletion naming;
@@ -43,13 +58,59 @@ struct blob_delete_job {
 
 /* ---- on the loop ----------------------------------------------------------*/
 
+/* Content that only its files have held can be evicted as soon as they are deleted. */
+static void end_deletion(struct blob_delete_job *del, enum err e)
+{
+    job_finish(&del->job,
+               e == ERR_NOT_FOUND && del->has_deleted_file ? ERR_OK : e);
+}
+
+static void end_file_deletion(struct blob_delete_job *del)
+{
+    if (--del->deleting == 0)
+        del->after_files(del->files_err, del);
+}
+
+static void on_file_deleted(enum err e, const struct errmsg *em, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    del->has_deleted_file |= e == ERR_OK;
+    if (e != ERR_OK && e != ERR_NOT_FOUND) {
+        del->files_err = e;
+        if (job_is_open(&del->job))
+            del->job.em = *em;
+    }
+    end_file_deletion(del);
+}
+
+static void delete_files(struct blob_delete_job *del, store_done_fn *then)
+{
+    struct file_entry file;
+    struct cursor c;
+
+    del->after_files = then;
+    del->deleting = 1;
+    cursor_init(&c, del->names_due.ptr, del->names_due.len);
+    while (file_entry_read(&c, &file)) {
+        del->deleting++;
+        tag_rules_delete(del->job.daemon, file.name, &file.hash, NULL,
+                         on_file_deleted, del);
+    }
+    del->names_due.len = 0;
+    end_file_deletion(del);
+}
+
 static void on_force_deleted(enum err e, const char *last_of, void *arg)
 {
     struct blob_delete_job *del = arg;
 
     if (job_is_open(&del->job))
         snprintf(del->image, sizeof del->image, "%s", last_of);
-    job_finish(&del->job, e);
+    if (e == ERR_OK && del->names_due.len > 0)
+        delete_files(del, job_done);
+    else
+        end_deletion(del, e);
 }
 
 /* An error of the catalogue, as on a full disk, must not prevent a deletion. */
@@ -65,11 +126,20 @@ static void delete_unless_last(enum err e, void *arg)
                            on_force_deleted, del);
 }
 
+static void delete_by_force(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (!job_finish_early(&del->job, e))
+        catalogue_sync(del->job.daemon->fleet->images, delete_unless_last, del);
+}
+
 /* Force deletes the tags of a blob, including those that belong to images and configurations. */
 static void delete_if_allowed(struct blob_delete_job *del,
                               const struct store_item *item)
 {
     enum err e = ERR_OK;
+    bool is_replica = false;
 
     for (size_t i = 0; e == ERR_OK && i < item->tags_len; i++) {
         enum hold_kind kind = hold_parse_tag(item->tags[i], NULL);
@@ -78,11 +148,12 @@ static void delete_if_allowed(struct blob_delete_job *del,
             !job_may(&del->job, ACL_WRITE,
                      kind == HOLD_CONFIGURATION ? ACL_CLUSTER : ACL_IMAGE))
             e = ERR_ACCESS;
+        is_replica |= hold_kinds[kind].is_reserved;
     }
-    if (e == ERR_OK)
-        catalogue_sync(del->job.daemon->fleet->images, delete_unless_last, del);
+    if (e == ERR_OK && !is_replica)
+        delete_files(del, delete_by_force);
     else
-        job_finish(&del->job, e);
+        delete_by_force(e, del);
 }
 
 static bool is_own_tag(const struct blob_delete_job *del,
@@ -129,7 +200,20 @@ static void on_deleted(enum err e, void *arg)
         holds_list(d->fleet->holds, &del->hash, false, NULL, choose_obstacle,
                    del);
     else
-        job_finish(&del->job, e);
+        end_deletion(del, e);
+}
+
+static void delete_content(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (job_finish_early(&del->job, e))
+        return;
+    if (del->only_name[0] != '\0')
+        store_delete_name(del->job.node->store, &del->hash, &del->naming,
+                          on_deleted, del);
+    else
+        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
 }
 
 static bool is_user_tag(const char *tag)
@@ -146,6 +230,43 @@ static bool has_blocking_hold(const struct blob_delete_job *del)
            holds_query(h, &(struct hold_query){.hash = &del->hash}) & BLOCKS_RM;
 }
 
+static bool has_tag(const struct store_item *item, const char *name)
+{
+    for (size_t i = 0; i < item->tags_len; i++)
+        if (strcmp(item->tags[i], name) == 0)
+            return true;
+    return false;
+}
+
+/* Choose the files whose names the request ends. */
+static enum err select_files(struct blob_delete_job *del,
+                             const struct store_item *item)
+{
+    struct file_entry file;
+    struct cursor c;
+    enum err e = ERR_OK;
+
+    buf_init(&del->names_due, SIZE_MAX);
+    cursor_init(&c, del->files.own.ptr, del->files.own.len);
+    while (e == ERR_OK && file_entry_read(&c, &file)) {
+        bool is_named = strcmp(file.name, del->only_name) == 0;
+
+        del->naming.was_file |= is_named;
+        if (del->only_name[0] == '\0' || is_named ||
+            (del->ends_tags && has_tag(item, file.name)))
+            e = file_entry_write(&file, &del->names_due);
+    }
+    return e;
+}
+
+static bool is_in_use(const struct blob_delete_job *del,
+                      const struct store_item *item)
+{
+    return has_blocking_hold(del) ||
+           (del->names_due.len > 0 &&
+            (item->tags_len > 0 || del->files.is_needed));
+}
+
 /* The forced removal of the only name is refused in the same cases as that of the content. */
 static void delete_row(enum err e, const struct store_item *items, size_t len,
                        bool more, void *arg)
@@ -153,29 +274,36 @@ static void delete_row(enum err e, const struct store_item *items, size_t len,
     struct blob_delete_job *del = arg;
     bool is_by_name = del->only_name[0] != '\0';
 
-    if (!job_is_open(&del->job))
-        e = ERR_CLOSED;
-    if (e != ERR_OK) {
-        job_finish(&del->job, e);
+    if (job_finish_early(&del->job, e))
         return;
-    }
     del->is_stored = true;
     del->has_many_names = items->names_len > 1;
-    del->naming =
-        (struct name_deletion){del->only_name, del->force, is_user_tag};
+    del->naming = (struct name_deletion){.name = del->only_name,
+                                         .force = del->force,
+                                         .is_user_tag = is_user_tag};
     if (items->names_len > 0)
         snprintf(del->name, sizeof del->name, "%.*s", (int)items->names[0].len,
                  (const char *)items->names[0].ptr);
-    if (del->force && (!is_by_name || (!del->has_many_names &&
-                                       strcmp(del->name, del->only_name) == 0)))
+    del->ends_tags =
+        del->force && (!is_by_name || (!del->has_many_names &&
+                                       strcmp(del->name, del->only_name) == 0));
+    del->is_copy = !del->force && !is_by_name && *del->files.other.name != '\0';
+    if (job_finish_early(&del->job, select_files(del, items)))
+        return;
+    if (del->ends_tags)
         delete_if_allowed(del, items);
-    else if (!del->force && has_blocking_hold(del))
+    else if (del->is_copy || (!del->force && is_in_use(del, items)))
         on_deleted(ERR_CONFLICT, del);
-    else if (is_by_name)
-        store_delete_name(del->job.node->store, &del->hash, &del->naming,
-                          on_deleted, del);
     else
-        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
+        delete_files(del, delete_content);
+}
+
+static void on_files_found(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (!job_finish_early(&del->job, e))
+        store_stat(del->job.node->store, &del->hash, delete_row, del);
 }
 
 /* Not even force deletes a single file of a revision, because the node would still report its
@@ -194,10 +322,20 @@ static void delete_unless_published(enum err e, const struct store_tag *tags,
             memcpy(del->configuration, s.name, sizeof s.name);
             e = ERR_CONFLICT;
         }
-    if (e == ERR_OK)
-        store_stat(del->job.node->store, &del->hash, delete_row, del);
-    else
-        job_finish(&del->job, e);
+    if (job_finish_early(&del->job, e))
+        return;
+    del->files.hash = del->hash;
+    del->files.self = del->job.node->key.id;
+    store_find_blob_files(del->job.node->store, &del->files, on_files_found,
+                          del);
+}
+
+static void delete_release(void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    buf_clear(&del->files.own);
+    buf_clear(&del->names_due);
 }
 
 static void delete_run(void *arg)
@@ -248,6 +386,17 @@ static void reply_obstacle(struct call *c, const struct blob_delete_job *del)
                       name, id);
 }
 
+static void reply_copy(struct call *c, const struct file_entry *file)
+{
+    reply_problem_with(
+        c, PROBLEM_BLOB_TAGGED,
+        json_pack("{s:s}", "hint",
+                  "DELETE /api/v1/files/NAME deletes the file in the cluster."),
+        "This node keeps the content as a copy of the cluster's file %s. "
+        "Deleting that file releases the copy.",
+        manifest_show(slice_of_string(file->name)).text);
+}
+
 static void delete_answered(struct call *c)
 {
     const struct blob_delete_job *del = c->job;
@@ -269,6 +418,9 @@ static void delete_answered(struct call *c)
                       "This file is a replica of the image %s. `firn ls --why` "
                       "lists all holds.",
                       del->image);
+    else if (del->job.err == ERR_CONFLICT && del->is_copy &&
+             del->rank != RANK_BLOCKING)
+        reply_copy(c, &del->files.other);
     else if (del->job.err == ERR_CONFLICT && del->rank != RANK_NONE)
         reply_obstacle(c, del);
     else if (del->job.err == ERR_NOT_FOUND && del->is_stored &&
@@ -276,12 +428,13 @@ static void delete_answered(struct call *c)
         reply_problem(c, PROBLEM_BLOB_NOT_FOUND,
                       "The content is on this node, but not under that name.");
     else
-        reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
+        tag_rules_reply_error(c, SUBJECT_BLOB);
 }
 
 void handle_blob_delete(struct call *c)
 {
-    struct blob_delete_job *del = call_job(c, sizeof *del, delete_run, NULL);
+    struct blob_delete_job *del =
+        call_job(c, sizeof *del, delete_run, delete_release);
 
     if (del == NULL || !read_hash(c, c->args[0], &del->hash) ||
         !read_flag(c, "force", &del->force) ||

@@ -175,14 +175,6 @@ struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
 /* Reply with an error of delta_decode(). */
 void upload_reply_bad_delta(struct call *c, enum err e);
 
-/* Store the file name from the query, if there is one. Replies with an error if the
- * name is invalid. */
-void upload_take_name(struct call *c, struct store_add *add);
-
-/* Mark the blob as a cached file if the query has keep=cache. Replies with an error for
- * any other value. */
-void upload_take_keep(struct call *c, struct store_add *add);
-
 /* Check the number of bytes received so far against the limits. False: replied. */
 bool upload_fits(struct call *c, uint64_t size);
 /* The same for the limit of a file with holes. */

@@ -4,7 +4,8 @@
  *   http  read the body; write both blobs without finishing them
  *   loop  check that all files are complete -> finish the metadata, which is a cached
  *         file until the collection owns it -> finish the sequence -> register its
- *         children -> name the files -> add the parts -> set the tag
+ *         children -> name the files -> add the parts -> set the tag -> write the files of the
+ *         tag and of the name
  *
  * The body is {"entries": [...]}, up to JSON_LARGE_MAX bytes. Its entries are parsed one
  * at a time, because a parsed JSON document takes ten times the memory of its text. */
@@ -24,6 +25,7 @@
 #include "formats/manifest.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_parts.h"
+#include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
 #include "server/http/call.h"
 #include "server/http/json.h"
@@ -43,6 +45,8 @@ struct collection_add_job {
     size_t len;
     struct store_add *metadata, *sequence;
     struct store_tag tag; /* an empty name means no tag; the hash is a result */
+    char name[STORE_NAME_MAX + 1]; /* of the collection; "": none */
+    bool is_cached;
     /* Allocated by name_files(), together with the names' bytes. */
     struct store_naming *names;
     size_t names_len;
@@ -65,14 +69,26 @@ static struct store_presence *find_held(const struct collection_add_job *add,
 
 /* ---- on the loop ----------------------------------------------------------*/
 
+static void write_files(enum err e, void *arg)
+{
+    struct collection_add_job *add = arg;
+    struct labelled_content content = {.tag = add->tag};
+
+    memcpy(content.name, add->name, sizeof content.name);
+    if (e == ERR_OK && !add->is_cached && job_is_open(&add->job))
+        tag_rules_write(add->job.daemon, &content, tag_rules_finish_job, add);
+    else
+        job_finish(&add->job, e);
+}
+
 static void parts_added(enum err e, void *arg)
 {
     struct collection_add_job *add = arg;
 
     if (e == ERR_OK && add->tag.name[0] != '\0' && job_is_open(&add->job))
-        store_tag_set(add->job.node->store, &add->tag, job_done, add);
+        store_tag_set(add->job.node->store, &add->tag, write_files, add);
     else
-        job_finish(&add->job, e);
+        write_files(e, add);
 }
 
 static void files_named(enum err e, void *arg)
@@ -580,7 +596,7 @@ static void add_answered(struct call *c)
         return;
     }
     if (add->job.err != ERR_OK) {
-        reply_err(c, add->job.err, SUBJECT_NODE, &add->job.em);
+        tag_rules_reply_error(c, SUBJECT_NODE);
         return;
     }
     for (size_t i = 1; i < add->len; i++) {
@@ -683,10 +699,16 @@ void collection_add(struct call *c, struct collection_body *body)
     struct collection_add_job *add =
         call_job(c, sizeof *add, add_run, add_release);
     struct store *store = c->daemon->node->store;
+    struct upload_target target;
+    struct slice name;
     enum err e;
 
-    if (add == NULL || !read_new_tag_param(c, add->tag.name))
+    if (add == NULL || !upload_read_folder_target(c, &target))
         return;
+    name = target.name_len > 0 ? (struct slice){target.name, target.name_len}
+                               : body->default_name;
+    memcpy(add->tag.name, target.tag, sizeof add->tag.name);
+    add->is_cached = body->is_anonymous || target.keep == STORE_KEEP_CACHE;
     add->body = body;
     add->job.timeout_ms = 0;
     e = take_children(add, body);
@@ -700,21 +722,19 @@ void collection_add(struct call *c, struct collection_body *body)
         e = collection_begin_blob(store, add->children, add->len * HASH_SIZE,
                                   &add->sequence);
     }
-    if (e == ERR_OK && body->default_name.len > 0)
-        e = store_add_name(add->sequence, body->default_name.ptr,
-                           body->default_name.len);
-    if (e == ERR_OK && body->is_anonymous)
+    if (e == ERR_OK && name.len > 0) {
+        e = store_add_name(add->sequence, name.ptr, name.len);
+        snprintf(add->name, sizeof add->name, "%.*s", (int)name.len,
+                 (const char *)name.ptr);
+    }
+    if (e == ERR_OK && add->is_cached)
         store_add_keep(add->sequence, STORE_KEEP_CACHE);
-    else if (e == ERR_OK && uri_param(&c->uri, "keep") == NULL)
+    else if (e == ERR_OK)
         e = collection_parts_new(store, body->entries, body->len,
                                  add->children + 1, &add->parts);
     if (e != ERR_OK)
         reply_err(c, e, SUBJECT_NODE, NULL);
     else
-        upload_take_name(c, add->sequence);
-    if (c->response == NULL)
-        upload_take_keep(c, add->sequence);
-    if (c->response == NULL)
         call_run_any(c, add_answered);
 }
 

@@ -13,6 +13,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/files/summarize.h"
+#include "server/api/files/tag_rules.h"
 #include "server/api/images/images.h"
 #include "server/api/long_poll.h"
 #include "server/api/redirect.h"
@@ -300,8 +301,12 @@ static void reply_content(struct call *c)
                            "%s: not found", get->name);
         return;
     }
+    if (get->redirect.job.err == ERR_MISMATCH) {
+        reply_problem(c, PROBLEM_WRONG_OWNER, "%s", get->redirect.job.em.text);
+        return;
+    }
     if (get->redirect.job.err != ERR_OK) {
-        reply_err(c, get->redirect.job.err, SUBJECT_TAG, &get->redirect.job.em);
+        tag_rules_reply_error(c, SUBJECT_TAG);
         return;
     }
     if (get->transfer != 0) {

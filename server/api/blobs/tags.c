@@ -1,23 +1,27 @@
 /* Tags: names that keep blobs. Clients can read the reserved tags of hold_kinds.h, but cannot set
- * them. */
+ * them. A user's tag also writes or deletes the file of its name (api/files/tag_rules.h). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "images/copies.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
 #include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/named/blob_files.h"
 #include "store/named/hold_kinds.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */
 struct tag_job {
     struct http_job job;
-    struct store_tag tag;   /* get, delete: its name alone */
-    char present[ETAG_MAX]; /* private: the ETag before a change, or "" */
+    struct store_tag tag;         /* get, delete: its name alone */
+    enum store_tag_change change; /* put */
+    struct blob_files files;      /* delete; private */
+    char present[ETAG_MAX];       /* private: the ETag before a change, or "" */
 };
 
 struct tag_list_job {
@@ -70,32 +74,101 @@ static bool tag_meets(const struct store_tag *present, void *arg)
                            present != NULL ? t->present : NULL);
 }
 
-static void on_changed(enum err e, void *arg)
+/* Record the outcome of tag_meets() for the reply. */
+static void note_condition(struct tag_job *t, enum err e)
 {
-    struct tag_job *t = arg;
-
-    /* Record the outcome of tag_meets() for the reply. */
     if (e == ERR_OK)
         (void)job_take_condition(&t->job);
     else if (e == ERR_MISMATCH)
         (void)job_check(&t->job, t->present[0] != '\0' ? t->present : NULL);
-    job_finish(&t->job, e);
+}
+
+static void on_set(enum err e, void *arg)
+{
+    struct tag_job *set = arg;
+
+    note_condition(set, e);
+    if (job_finish_early(&set->job, e))
+        return;
+    /* Describing a large folder can take long. */
+    job_clear_timeout(&set->job);
+    tag_rules_write(set->job.daemon, &(struct labelled_content){set->tag},
+                    tag_rules_finish_job, set);
 }
 
 static void set_run(void *arg)
 {
     struct tag_job *set = arg;
 
-    store_tag_change_if(set->job.node->store, &set->tag, STORE_TAG_SET,
-                        tag_meets, on_changed, set);
+    store_tag_change_if(set->job.node->store, &set->tag, set->change, tag_meets,
+                        on_set, set);
+}
+
+static void on_deleted(enum err e, void *arg)
+{
+    note_condition(arg, e);
+    job_finish(arg, e);
+}
+
+static void delete_alone(struct tag_job *del)
+{
+    store_tag_change_if(del->job.node->store, &del->tag, STORE_TAG_DELETE,
+                        tag_meets, on_deleted, del);
+}
+
+static void on_file_deleted(enum err e, const struct errmsg *em, void *arg)
+{
+    struct tag_job *del = arg;
+
+    if (e == ERR_NOT_FOUND && job_is_open(&del->job)) {
+        delete_alone(del);
+        return;
+    }
+    note_condition(del, e);
+    tag_rules_finish_job(e, em, del);
+}
+
+static void delete_with_file(enum err e, void *arg)
+{
+    struct tag_job *del = arg;
+
+    buf_clear(&del->files.own);
+    if (!job_finish_early(&del->job, e))
+        tag_rules_delete(del->job.daemon, del->tag.name, &del->files.only_file,
+                         &del->tag, on_file_deleted, del);
+}
+
+/* The tag and its file are deleted in one commit, so that a failure leaves both. Without such a file,
+ * delete_alone() evaluates the condition again. */
+static void on_tag_to_delete(enum err e, const struct store_tag *tags,
+                             size_t len, bool more, void *arg)
+{
+    struct tag_job *del = arg;
+
+    if (job_finish_early(&del->job, e == ERR_NOT_FOUND ? ERR_OK : e))
+        return;
+    if (e != ERR_OK || !tag_meets(tags, del)) {
+        delete_alone(del);
+        return;
+    }
+    del->tag = *tags;
+    del->files.hash = del->files.only_file = tags->hash;
+    if (tags->is_sequence)
+        store_find_blob_files(del->job.node->store, &del->files,
+                              delete_with_file, del);
+    else
+        delete_with_file(ERR_OK, del);
 }
 
 static void delete_run(void *arg)
 {
     struct tag_job *del = arg;
 
-    store_tag_change_if(del->job.node->store, &del->tag, STORE_TAG_DELETE,
-                        tag_meets, on_changed, del);
+    if (hold_parse_tag(del->tag.name, NULL) == HOLD_TAG)
+        store_tag_get(del->job.node->store, del->tag.name, on_tag_to_delete,
+                      del);
+    else
+        delete_alone(del);
 }
 
 static void delete_if_unlisted(enum err e, void *arg)
@@ -246,7 +319,7 @@ static void delete_answered(struct call *c)
                       "The tag %s keeps the replica of an image.",
                       del->tag.name);
     else
-        reply_err(c, del->job.err, SUBJECT_TAG, &del->job.em);
+        tag_rules_reply_error(c, SUBJECT_TAG);
 }
 
 void handle_tag_delete(struct call *c)
@@ -272,15 +345,26 @@ static void read_tag(struct json_in *in, struct store_tag *out)
     out->is_sequence = format != NULL && strcmp(format, "hash_seq") == 0;
 }
 
+static void set_answered(struct call *c)
+{
+    if (((const struct http_job *)c->job)->err == ERR_OK)
+        tag_answered(c);
+    else
+        tag_rules_reply_error(c, SUBJECT_BLOB);
+}
+
 void handle_tag_put(struct call *c)
 {
+    static const char *const keeps[] = {"tag"};
     struct tag_job *set = make_job(c, set_run);
     struct json_in in;
 
     if (set == NULL || !check_new_tag(c, "?name", set->tag.name) ||
-        !json_in_open(&in, c))
+        !read_enum(c, "keep", keeps, 1, &(int){0}) || !json_in_open(&in, c))
         return;
+    set->change =
+        uri_param(&c->uri, "keep") != NULL ? STORE_TAG_HOLD : STORE_TAG_SET;
     read_tag(&in, &set->tag);
     if (json_in_end(&in))
-        call_run(c, SUBJECT_TAG, tag_answered);
+        call_run_any(c, set_answered);
 }

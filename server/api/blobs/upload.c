@@ -27,6 +27,7 @@
 #include "base/minmax.h"
 #include "crypto/tree.h"
 #include "delta/decoder.h"
+#include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
 #include "server/api/uploads/bases.h"
 #include "server/http/body.h"
@@ -98,6 +99,9 @@ static void add_done(enum err e, const struct store_added *added, void *arg)
         u->added = *added;
     if (e == ERR_OK && u->then != NULL && job_is_open(&u->job))
         u->then(u);
+    else if (e == ERR_OK && job_is_open(&u->job))
+        tag_rules_write_upload(u->job.daemon, &u->target, &u->added.hash,
+                               tag_rules_finish_job, u);
     else
         upload_finish_job(&u->job, e);
 }
@@ -307,7 +311,7 @@ void upload_reply_added(struct call *c)
         return;
     }
     if (u->job.err != ERR_OK) {
-        reply_err(c, u->job.err, SUBJECT_NODE, &u->job.em);
+        tag_rules_reply_error(c, SUBJECT_NODE);
         return;
     }
     snprintf(location, sizeof location, "/api/v1/blobs/%s", hash);
@@ -764,22 +768,6 @@ bool upload_read_folder_target(struct call *c, struct upload_target *out)
     *out = (struct upload_target){0};
     return read_new_tag_param(c, out->tag) && read_name(c, out) &&
            read_folder_keep(c, out);
-}
-
-void upload_take_name(struct call *c, struct store_add *add)
-{
-    struct upload_target target = {0};
-
-    if (read_name(c, &target))
-        upload_target_apply(&target, add);
-}
-
-void upload_take_keep(struct call *c, struct store_add *add)
-{
-    struct upload_target target = {0};
-
-    if (read_folder_keep(c, &target))
-        upload_target_apply(&target, add);
 }
 
 /* NULL: replied. */

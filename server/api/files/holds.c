@@ -88,11 +88,6 @@ static json_t *json_command(const struct hold_item *item)
                             shell_word(first).text);
     if (command == NULL || *first == '\0')
         return json_null();
-    if ((item->kind == HOLD_FILE || item->kind == HOLD_FOLDER) &&
-        *second != '\0')
-        return json_sprintf("%s %s --name%c%s", command, first,
-                            *second == '-' ? '=' : ' ',
-                            shell_word(second).text);
     return json_sprintf("%s%s %s%s%s", command,
                         *first == '-' || *second == '-' ? " --" : "",
                         shell_word(first).text, *second != '\0' ? " " : "",

@@ -23,6 +23,7 @@
 #include "delta/base.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/files/tag_rules.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/api/uploads/bases.h"
@@ -112,10 +113,28 @@ static void release_job(void *arg)
     json_decref(j->items);
 }
 
+static void on_files_written(enum err e, const struct errmsg *em, void *arg)
+{
+    struct tus_job *j = arg;
+
+    if (job_is_open(&j->job))
+        j->job.em = *em;
+    resumable_conclude(&j->request, e);
+}
+
+static void write_files(struct upload_request *r)
+{
+    struct tus_job *j = r->arg;
+
+    tag_rules_write_upload(j->job.daemon, &r->target, &r->state.hash,
+                           on_files_written, j);
+}
+
 static void request_run(void *arg)
 {
     struct tus_job *j = arg;
 
+    j->request.on_stored = write_files;
     j->request.done = job_done;
     j->request.arg = j;
     j->request.has_client_left = job_watch_client(&j->job);
@@ -248,6 +267,8 @@ static void reply_job_failed(struct call *c, const struct tus_job *j)
         reply_dismissed(c);
     else if (j->job.err == ERR_MISMATCH)
         upload_reply_mismatch(c, &r->state.hash);
+    else if (j->job.em.text[0] != '\0')
+        tag_rules_reply_error(c, SUBJECT_NODE);
     else
         upload_reply_failed(c, j->job.err);
 }

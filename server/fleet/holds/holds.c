@@ -53,8 +53,34 @@ static bool is_file_or_folder(enum hold_kind kind)
     return kind == HOLD_FILE || kind == HOLD_FOLDER;
 }
 
-/* A name can have several versions, and a content several names, so a file is released by its hash
- * and its name. A name that is not text cannot be part of a command. */
+/* The tag and the file that this node has written under its name end together, and are one hold. */
+static bool is_file_of_tag(const struct hold_listing *l,
+                           const struct store_reason *r)
+{
+    if (!r->is_current ||
+        !node_id_equal(&r->writer, &l->holds->cfg.node->key.id))
+        return false;
+    for (size_t i = 0; i < l->len; i++)
+        if (l->at[i].kind == HOLD_TAG && strcmp(l->at[i].name, r->name) == 0)
+            return true;
+    return false;
+}
+
+/* A row is released by its name. That would delete another version if the row is outdated, and the client
+ * would take a name of 64 digits for a hash. A name that is not text cannot be part of a command. */
+static void add_row(struct hold_listing *l, const struct store_reason *r,
+                    enum hold_kind kind, const char *name)
+{
+    bool has_command = r->is_current && strcmp(name, r->name) == 0 &&
+                       hash_parse(name, &(struct hash){0}) != ERR_OK;
+    size_t at = l->len;
+
+    if (!is_file_of_tag(l, r))
+        add_item(l, kind, &r->hash, name, has_command ? name : "", "");
+    if (l->len > at)
+        l->at[at].is_row = true;
+}
+
 static void add_reason(struct hold_listing *l, const struct store_reason *r)
 {
     char name[HOLD_NAME_SIZE], id[HASH_TEXT_SIZE];
@@ -67,12 +93,13 @@ static void add_reason(struct hold_listing *l, const struct store_reason *r)
                                 subject.name, subject.version);
     hold_format_name(r, &subject, name);
     hash_format_short(&r->hash, id);
+    if (r->kind == REASON_FILE) {
+        add_row(l, r, kind, name);
+        return;
+    }
     if (kind != HOLD_DOCUMENT) {
         add_item(l, kind, &r->hash, name, r->kind == REASON_TAG ? name : id,
-                 is_file_or_folder(kind) && r->has_file_name &&
-                         strcmp(name, r->name) == 0
-                     ? name
-                     : "");
+                 "");
         if (l->len > at && kind == HOLD_IMAGE)
             l->at[at].is_unlisted =
                 catalogue_entry(l->holds->cfg.survey->catalogue, subject.name,
@@ -142,17 +169,21 @@ static void list_versions(enum err unused, void *arg)
     free(l);
 }
 
-/* `firn rm HASH` without a name deletes the content itself. It is not offered while that would end
- * another hold without a refusal. */
+/* `firn rm HASH` deletes the content itself. It is not offered while that would end another hold without
+ * a refusal. Beside a file, a kept blob is shown by its hash, because both usually have the same name. */
 static void withhold_unsafe_commands(struct hold_listing *l)
 {
     for (struct hold_item *x = l->at; x < l->at + l->len; x++) {
-        if (!is_file_or_folder(x->kind) || *x->arguments[1] != '\0')
+        if (!is_file_or_folder(x->kind) || x->is_row)
             continue;
-        for (const struct hold_item *y = l->at; y < l->at + l->len; y++)
-            if (y != x && hash_equal(&y->hash, &x->hash) &&
-                (is_file_or_folder(y->kind) || hold_is_for_vm(y->kind)))
+        for (const struct hold_item *y = l->at; y < l->at + l->len; y++) {
+            if (!hash_equal(&y->hash, &x->hash))
+                continue;
+            if (y->is_row)
+                hash_format_short(&x->hash, x->name);
+            if (y->is_row || hold_is_for_vm(y->kind))
                 *x->arguments[0] = '\0';
+        }
     }
 }
 
@@ -161,8 +192,10 @@ static int compare_items(const void *a, const void *b)
 {
     const struct hold_item *x = a, *y = b;
 
-    return x->kind != y->kind ? (int)y->kind - (int)x->kind
-                              : strcmp(x->name, y->name);
+    if (x->kind != y->kind)
+        return (int)y->kind - (int)x->kind;
+    return x->is_row != y->is_row ? y->is_row - x->is_row
+                                  : strcmp(x->name, y->name);
 }
 
 static void on_reasons(enum err e, const struct store_reason *at, size_t len,

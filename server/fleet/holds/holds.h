@@ -92,7 +92,9 @@ struct hold_item {
     char arguments[2][HOLD_NAME_SIZE];
     bool
         is_on_version; /* the cluster keeps the version `name`, not this copy */
-    bool is_unlisted;  /* a replica of a version that the catalogue lacks */
+    bool
+        is_row; /* of a file of the cluster; otherwise, a file or folder is a kept blob */
+    bool is_unlisted;   /* a replica of a version that the catalogue lacks */
     bool is_superseded; /* a value of a document that only a prune releases */
 };
 
