@@ -8,6 +8,7 @@
 
 #include "base/event_types.h"
 #include "cli/client/peer.h"
+#include "cli/client/resolve.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/documents.h"
@@ -130,6 +131,20 @@ static void put_field(const char *before, const json_t *data, const char *key)
     term_put(stdout, api_str(data, key));
 }
 
+/* "models/llama.bin  4.00 GiB  by atlas" */
+static void put_file(const json_t *data)
+{
+    char name[FILE_NAME_SIZE], size[HUMAN_SIZE];
+
+    resolve_item_name(data, name);
+    human_size(api_u64(data, "size", 0), size);
+    term_put(stdout, name);
+    printf("%s  %s", strcmp(api_str(data, "kind"), "folder") == 0 ? "/" : "",
+           api_flag(data, "deleted") ? "deleted" : size);
+    put_field("  by ", data,
+              *api_str(data, "writer_name") != '\0' ? "writer_name" : "writer");
+}
+
 static void put_image(const json_t *data)
 {
     put_field("", data, "name");
@@ -244,7 +259,7 @@ events_formatter_fn *events_find_formatter(const char *type)
         [EVENT_BLOB_STATE] = put_names,
         [EVENT_BLOB_REMOVED] = put_names,
         [EVENT_TAG] = put_names,
-        [EVENT_FILE] = put_names,
+        [EVENT_FILE] = put_file,
         [EVENT_TRANSFER] = put_progress,
         [EVENT_PEER] = put_peer,
         [EVENT_DISCOVERY] = put_fields,

@@ -27,6 +27,7 @@
 #include "base/text.h"
 #include "cli/client/device.h"
 #include "cli/client/download.h"
+#include "cli/client/holders.h"
 #include "cli/client/outfile.h"
 #include "cli/client/pool.h"
 #include "cli/client/problems.h"
@@ -184,6 +185,37 @@ void fetch_cancel(const struct cli *c, const char *id)
                  id, why.text);
 }
 
+/* After this time without data, the command checks whether any holder of a cluster's file is online. */
+#define HOLDERS_CHECK_MS 3000
+
+static bool is_of_cluster(const struct fetch_params *f)
+{
+    return f->file != NULL && f->file->writer[0] != '\0';
+}
+
+/* As follow_transfer(), but fails with ERR_REFUSED if only offline members have the file. */
+static enum err follow_file(struct cli *c, const struct follow *what,
+                            const char *writer, json_t **last,
+                            struct errmsg *em)
+{
+    const struct thing t = {.prefix = "/api/v1/transfers/", .name = what->id};
+    struct follow first = *what;
+    json_auto_t *transfer = NULL;
+    enum err e;
+
+    first.deadline_ms = clock_mono_ms() + HOLDERS_CHECK_MS;
+    if (what->deadline_ms != 0 && what->deadline_ms <= first.deadline_ms)
+        return follow_transfer(c, what, last, em);
+    e = follow_transfer(c, &first, last, em);
+    if (e != ERR_TIMEOUT)
+        return e;
+    *em = (struct errmsg){0};
+    transfer = thing_hint(c, &t);
+    return holders_hint_unreachable(c, transfer, writer, em)
+               ? ERR_REFUSED
+               : follow_transfer(c, what, last, em);
+}
+
 static enum err follow(struct cli *c, const struct opts *o,
                        const struct fetch_params *f, const json_t *transfer,
                        json_t **last, struct errmsg *em)
@@ -207,11 +239,14 @@ static enum err follow(struct cli *c, const struct opts *o,
     if (timeout_s > 0)
         what.deadline_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
     quiet.quiet |= f->is_part;
-    e = follow_transfer(&quiet, &what, last, em);
+    e = is_of_cluster(f) && !opts_has(o, "peer")
+            ? follow_file(&quiet, &what, f->file->writer, last, em)
+            : follow_transfer(&quiet, &what, last, em);
     /* The caller cancels the transfer of a part later, because cancelling clears the
      * signal that the other threads still have to see. */
-    if (!f->is_part && (e == ERR_TIMEOUT || e == ERR_CANCELLED ||
-                        e == ERR_CLOSED || e == ERR_NO_SPACE))
+    if (!f->is_part &&
+        (e == ERR_TIMEOUT || e == ERR_CANCELLED || e == ERR_CLOSED ||
+         e == ERR_NO_SPACE || e == ERR_REFUSED))
         fetch_cancel(c, t.id);
     return e;
 }
@@ -225,11 +260,11 @@ static enum err fetch_wait(struct cli *c, const struct opts *o,
 {
     struct transfer_view t;
     json_t *last = NULL;
+    enum err e;
 
     transfer_read(*transfer, &t);
     if (!transfer_is_over(&t)) {
-        enum err e = follow(c, o, f, *transfer, &last, em);
-
+        e = follow(c, o, f, *transfer, &last, em);
         if (e != ERR_OK)
             return e;
         json_decref(*transfer);
@@ -242,7 +277,15 @@ static enum err fetch_wait(struct cli *c, const struct opts *o,
     if (f->check != NULL && space_stopped(*transfer) &&
         f->check(f->arg, *transfer, em) == ERR_NO_SPACE)
         return ERR_NO_SPACE;
-    return transfer_result(c, &t, em);
+    e = transfer_result(c, &t, em);
+    /* The exit code for "not found" would imply that the file does not exist. */
+    if (is_of_cluster(f) &&
+        (e == ERR_NOT_FOUND ||
+         strcmp(t.error_code, err_name(ERR_UNREACHABLE)) == 0 ||
+         (e == ERR_TIMEOUT && !opts_has(o, "deadline"))) &&
+        holders_hint_unreachable(c, *transfer, f->file->writer, em))
+        return ERR_REFUSED;
+    return e;
 }
 
 enum err fetch_run(struct cli *c, const struct opts *o,
@@ -592,6 +635,7 @@ enum err get_single(struct cli *c, const struct opts *o,
                              .arg = &space,
                              .peers = src->peers,
                              .sender = &src->sender,
+                             .file = &src->file,
                              .keep = "cache",
                              .has_no_tag =
                                  src->is_collection && opts_has(o, "keep"),
@@ -678,6 +722,7 @@ static enum err fetch(struct cli *c, const struct opts *o,
         .is_sequence = src->is_collection,
         .peers = src->peers,
         .sender = &src->sender,
+        .file = &src->file,
         .base = src->base[0] != '\0' ? src->base : NULL,
         .label = to != NULL && strcmp(to, "-") != 0 ? to : NULL};
     struct space space;
@@ -1175,34 +1220,6 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
                                            : get_blob(c, o, src, to, em);
 }
 
-/* The transfer's own error names an arbitrary member, and advises a ticket. */
-static void explain_unreachable(struct cli *c, const struct get_source *src,
-                                struct errmsg *em)
-{
-    struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/blobs/",
-                      .name = src->hash,
-                      .suffix = "/providers"};
-    json_auto_t *v = thing_hint(c, &t);
-    const json_t *provider;
-    struct errmsg text;
-    size_t i;
-
-    json_array_foreach(json_object_get(v, "items"), i, provider)
-    {
-        if (strcmp(api_str(provider, "state"), "complete") == 0)
-            return;
-    }
-    if (v == NULL)
-        return;
-    resolve_note_missing(c, v);
-    err_set(&text,
-            "No online member has the current version, which %s wrote.\n"
-            "Start a member that has a copy, or store the file again.",
-            src->file.writer);
-    problem_reword(em, text.text);
-}
-
 static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *word = opts_arg(o, 0);
@@ -1217,8 +1234,6 @@ static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK) {
         cli_note_relay(c, "ticket", src.sender.relay);
         e = get_run(c, o, &src, em);
-        if (src.is_file && (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
-            explain_unreachable(c, &src, em);
     }
     get_part_free(src.part);
     json_decref(src.peers);

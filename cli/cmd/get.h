@@ -87,14 +87,15 @@ struct fetch_params {
     const char *hash;
     bool is_sequence;    /* also fetch the blobs that `hash` lists */
     const json_t *peers; /* candidates in addition to --peer, or NULL */
-    const struct node_addr *sender; /* of struct get_source, or NULL */
-    const char *keep;               /* field `keep` of the transfer, or NULL */
-    const char *base;               /* field `base`, or NULL */
-    bool is_base_automatic;         /* the user has not named `base` */
-    const char *name;               /* field `name`, or NULL */
-    const char *label;              /* progress bar label; NULL: the hash */
-    uint64_t expected;              /* see struct follow */
-    bool has_no_tag;                /* ignore --tag */
+    const struct node_addr *sender;   /* of struct get_source, or NULL */
+    const struct resolved_file *file; /* likewise */
+    const char *keep;       /* field `keep` of the transfer, or NULL */
+    const char *base;       /* field `base`, or NULL */
+    bool is_base_automatic; /* the user has not named `base` */
+    const char *name;       /* field `name`, or NULL */
+    const char *label;      /* progress bar label; NULL: the hash */
+    uint64_t expected;      /* see struct follow */
+    bool has_no_tag;        /* ignore --tag */
     bool is_part;           /* no tag, no progress bar, no cancellation */
     bool is_continued;      /* see struct http_request */
     follow_check_fn *check; /* an error cancels the transfer; may be NULL */

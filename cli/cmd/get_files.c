@@ -116,6 +116,7 @@ static enum err fetch_part(struct get_job *g, struct cli *c, const char *hash,
     struct fetch_params f = {.hash = hash,
                              .peers = g->src->peers,
                              .sender = &g->src->sender,
+                             .file = &g->src->file,
                              .keep = "cache",
                              .base = base,
                              .is_base_automatic = base != NULL,
@@ -124,7 +125,8 @@ static enum err fetch_part(struct get_job *g, struct cli *c, const char *hash,
     json_auto_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);
 
-    if (transfer != NULL && (e == ERR_CANCELLED || e == ERR_TIMEOUT)) {
+    if (transfer != NULL &&
+        (e == ERR_CANCELLED || e == ERR_TIMEOUT || e == ERR_REFUSED)) {
         pthread_mutex_lock(&g->lock);
         if (g->abandoned == NULL)
             g->abandoned = json_array();
@@ -845,6 +847,7 @@ static enum err fetch_by_base(struct get_job *g, const char *label,
 {
     struct fetch_params f = {.peers = g->src->peers,
                              .sender = &g->src->sender,
+                             .file = &g->src->file,
                              .keep = "cache",
                              .label = label,
                              .base = g->src->base,
@@ -929,6 +932,7 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
                              .is_sequence = g->src->is_collection,
                              .peers = g->src->peers,
                              .sender = &g->src->sender,
+                             .file = &g->src->file,
                              .keep = choose_keep(g),
                              .name = get_name_on_node(g->src),
                              .check = check_transfer,
