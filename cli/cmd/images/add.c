@@ -433,8 +433,10 @@ static enum err find_blob(struct cli *c, const struct opts *o,
 static enum err fetch_blob(struct cli *c, const struct opts *o,
                            const struct add_request *w, struct errmsg *em)
 {
-    struct fetch_params f = {
-        .hash = w->resolved.hash, .keep = "cache", .label = w->file};
+    struct fetch_params f = {.hash = w->resolved.hash,
+                             .file = &w->resolved.file,
+                             .keep = "cache",
+                             .label = w->file};
     json_auto_t *transfer = NULL;
     bool is_held = false;
     enum err e = fetch_is_held(c, w->resolved.hash, &is_held, em);
