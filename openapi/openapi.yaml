@@ -962,7 +962,20 @@ paths:
         ticket or the hash can download the blob. With `blobs:read` alone no share is created,
         and `opened` is false. The same applies to `HEAD`, and to a login cookie without the
         header `X-Firn-Page`.
+
+        The node does not evict the blob until the share ends, also under the access rule
+        `anyone`. Deleting the blob, or one of the share's files on any member, revokes the share.
       parameters:
+        - name: file
+          in: query
+          description: >-
+            The file whose deletion revokes the share. The default is each file for which this node
+            keeps the blob. Another request for the same blob adds its files.
+          schema: {type: string, minLength: 1}
+        - name: files_b64
+          in: query
+          description: The same for several files, or for any bytes. In base64, with a NUL after each name.
+          schema: {type: string}
         - name: format
           in: query
           description: "`blob`: node and hash. `endpoint`: only the node, in the format of iroh 1.x."
@@ -981,7 +994,7 @@ paths:
         - name: expires
           in: query
           description: |
-            Lifetime of the share in seconds. It has no effect under the access rule `anyone`.
+            Lifetime of the share in seconds. Under the access rule `anyone`, it limits only the hold.
           schema: {type: number, minimum: 1, maximum: 315360000, default: 604800}
         - name: open
           in: query
@@ -10496,7 +10509,7 @@ components:
         release: {type: [string, "null"], description: "The command that releases the hold, or `null`."}
     HoldKind:
       type: string
-      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache, rollout, channel, previous, preload, doubt]
+      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache, rollout, channel, previous, preload, doubt, share]
       description: |
         | Kind | The node keeps the content because |
         |---|---|
@@ -10510,6 +10523,7 @@ components:
         | `overlay` | this overlay is registered |
         | `use` | a VM on this node uses it, or did within a day |
         | `doubt` | a moved overlay may need this removed version, and the space is not needed yet |
+        | `share` | a ticket was issued for it, and the share has not ended |
         | `cache` | the space is not needed yet |
         | `channel`, `previous`, `preload` | only in `version_holds`: a channel, its rollback or a preload needs the version |
     JoinReport:

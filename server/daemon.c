@@ -28,6 +28,7 @@
 #include "server/api/uploads/tus.h"
 #include "server/api/watch_status.h"
 #include "server/files/files.h"
+#include "server/files/shares.h"
 #include "server/findings/tasks.h"
 #include "server/fleet/fleet.h"
 #include "server/fleet/hosts/hosts.h"
@@ -235,6 +236,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         e = file_list_new(d->node, &d->files);
     if (e == ERR_OK)
         e = name_import_new(d->node, d->files, extend_start, &d->name_import);
+    if (e == ERR_OK)
+        file_shares_start(d->files);
     if (e == ERR_OK)
         e = log_exchanges_new(d->node, &d->log_exchanges);
     if (e == ERR_OK)

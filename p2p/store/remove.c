@@ -439,6 +439,8 @@ static void remove_entered(struct job *j)
 
     if (op->kind != REMOVE_ASKED)
         op->hold = remove_find_hold(j->store, &op->hash);
+    if (op->hold == STORE_SHARED)
+        op->hold = op->kind == REMOVE_NAME ? STORE_UNHELD : STORE_HELD;
     if (j->err == ERR_OK && is_busy(op, b))
         j->err = ERR_BUSY;
     if (j->err != ERR_OK) {

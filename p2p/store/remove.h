@@ -21,6 +21,8 @@ enum store_hold {
      * counts as available. */
     STORE_SPARED,
     STORE_HELD,
+    /* As STORE_HELD, but the removal of the blob's last name ends the hold. */
+    STORE_SHARED,
     /* The holds cannot be computed now, so a removal that needs them fails with ERR_BUSY. */
     STORE_HOLDS_UNKNOWN
 };

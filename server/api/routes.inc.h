@@ -71,8 +71,8 @@ ROUTE("GET", V1 "/upload-base", "getUploadBase", "path tag allocated sample",
 ROUTE("POST", V1 "/blobs/{hash}/verify", "verifyBlob", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_verify, .forwarded = WRITE_ALLOWED)
 ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
-      "format sequence expires named open", BODY_NONE, SCOPE_BLOBS_READ,
-      handle_blob_ticket)
+      "format sequence expires named open file files_b64", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_blob_ticket)
 
 ROUTE("GET", V1 "/uploads", "listUploads", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_tus_list)

@@ -25,8 +25,8 @@ struct share {
 };
 
 /* [loop] If `opens` is true, create or extend the share `t`. In either case, describe the
- * share of t->id in `out`. If any peer may read the object anyway, no share is needed and
- * none is recorded. Returns the same errors as node_access_add_ticket(). */
+ * share of t->id in `out`. If any peer may read the object anyway, the share only holds
+ * the blob. Returns the same errors as node_access_add_ticket(). */
 ERR_RESULT enum err share_resolve(const struct http_job *job,
                                   const struct access_ticket *t, bool opens,
                                   struct share *out);

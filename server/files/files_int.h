@@ -22,6 +22,8 @@ struct cluster_files {
     uint64_t expire_ms; /* by the loop's clock */
     size_t pending;     /* operations for which file_list_close() waits */
     struct list listeners;
+    struct file_list_listener shares; /* of shares.c */
+    size_t share_checks;
     struct buf displaced;
     uint64_t displaced_count;
     file_list_keep_fn *serve_keep;

@@ -3,17 +3,20 @@
  *
  * A request in iroh's protocols carries only a hash or a document id. An unexpired ticket
  * therefore grants access to every peer that knows the hash or id of the ticket's object. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/feature_level.h"
 #include "base/list.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/statefile.h"
 #include "base/workers.h"
 #include "documents/documents.h"
@@ -26,10 +29,12 @@
 #include "server/node/provisional.h"
 #include "server/node/value_access.h"
 #include "store/blob.h"
+#include "store/eviction.h"
+#include "store/file_list/file_entry.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
-#define FILE_MAX (4u << 20)
+#define FILE_MAX (16u << 20)
 #define CURRENT_FILE "access"
 #define LASTING_FILE "access-lasting" /* see provisional.h */
 
@@ -54,7 +59,8 @@
  *     peers anyone | members            if absent, the setting applies
  *     peers nobody                      an empty list; any other word means "members"
  *     node ID                           one line for each allowed node
- *     ticket blob|list|doc ID MADE EXPIRES */
+ *     ticket blob|list|doc ID MADE EXPIRES [HELD]
+ *     name BASE64                       one line for each name of the preceding ticket */
 
 static enum err parse_line(char *line, void *arg);
 
@@ -91,10 +97,29 @@ static enum err put_nodes(const struct node_access *a, struct buf *out)
     return e;
 }
 
+static enum err write_ticket(const struct access_ticket *t, struct buf *out)
+{
+    const char *names = (const char *)t->names.ptr;
+    char id[HASH_TEXT_SIZE], name[BASE64_SIZE(FILE_NAME_MAX)];
+    enum err e;
+
+    hash_format(&t->id, id);
+    e = buf_printf(out, "ticket %s %s %" PRIu64 " %" PRIu64, kind_of(t), id,
+                   t->made_ms, t->expires_ms);
+    if (e == ERR_OK && t->held_ms > t->expires_ms)
+        e = buf_printf(out, " %" PRIu64, t->held_ms);
+    for (size_t at = 0; e == ERR_OK && at < t->names.len;
+         at += strlen(names + at) + 1) {
+        base64_format(names + at, strlen(names + at), name);
+        e = buf_printf(out, "\nname %s", name);
+    }
+    return e == ERR_OK ? buf_add_u8(out, '\n') : e;
+}
+
 static enum err save_as(const struct node *n, const char *file,
                         const struct node_access *a)
 {
-    char path[PATH_MAX + 16], id[HASH_TEXT_SIZE];
+    char path[PATH_MAX + 16];
     struct buf text;
     enum err e;
 
@@ -103,13 +128,8 @@ static enum err save_as(const struct node *n, const char *file,
     e = statefile_header(&access_file, &text);
     if (e == ERR_OK && !a->is_from_setting)
         e = put_nodes(a, &text);
-    for (size_t i = 0; i < a->tickets_len && e == ERR_OK; i++) {
-        const struct access_ticket *t = &a->tickets[i];
-
-        hash_format(&t->id, id);
-        e = buf_printf(&text, "ticket %s %s %" PRIu64 " %" PRIu64 "\n",
-                       kind_of(t), id, t->made_ms, t->expires_ms);
-    }
+    for (size_t i = 0; i < a->tickets_len && e == ERR_OK; i++)
+        e = write_ticket(&a->tickets[i], &text);
     if (e == ERR_OK)
         e = buf_save(&text, path);
     buf_clear(&text);
@@ -121,6 +141,25 @@ static enum err save_as(const struct node *n, const char *file,
 static enum err save_access(const struct node *n)
 {
     return save_as(n, CURRENT_FILE, &n->access);
+}
+
+void node_access_save(const struct node *n)
+{
+    (void)save_access(n);
+}
+
+static void drop_ticket(struct node_access *a, struct access_ticket *t)
+{
+    a->name_bytes -= t->names.len;
+    buf_clear(&t->names);
+    free(t->children);
+    *t = a->tickets[--a->tickets_len];
+}
+
+static void drop_tickets(struct node_access *a)
+{
+    while (a->tickets_len > 0)
+        drop_ticket(a, &a->tickets[a->tickets_len - 1]);
 }
 
 /* Returns false if there are no provisional changes. Otherwise the caller calls free_lasting().
@@ -139,13 +178,15 @@ static bool read_lasting(const struct node *n, struct node_access *out)
     if (e != ERR_OK) {
         log_error(LOG_NODE, "cannot read %s: %s", path, err_text(e));
         out->rule = ACCESS_DEFAULT;
-        out->nodes_len = out->tickets_len = 0;
+        out->nodes_len = 0;
+        drop_tickets(out);
     }
     return true;
 }
 
 static void free_lasting(struct node_access *lasting)
 {
+    drop_tickets(lasting);
     free(lasting->nodes);
     free(lasting->tickets);
 }
@@ -161,10 +202,56 @@ static struct access_ticket *find_ticket(const struct node_access *a,
     return NULL;
 }
 
-static void drop_ticket(struct node_access *a, struct access_ticket *t)
+static uint64_t end_of(const struct access_ticket *t)
 {
-    free(t->children);
-    *t = a->tickets[--a->tickets_len];
+    return max_u64(t->expires_ms, t->held_ms);
+}
+
+bool ticket_has_name(const struct access_ticket *t, const char *name)
+{
+    const char *names = (const char *)t->names.ptr;
+
+    for (size_t at = 0; at < t->names.len; at += strlen(names + at) + 1)
+        if (strcmp(names + at, name) == 0)
+            return true;
+    return false;
+}
+
+/* A missing name must not make a share fail. `firn rm` reports a share that outlives a file. */
+static void add_names(struct node_access *a, struct access_ticket *t,
+                      struct slice names)
+{
+    for (size_t at = 0, size; at < names.len; at += size) {
+        const char *name = (const char *)names.ptr + at;
+
+        size = strlen(name) + 1;
+        assert(size <= FILE_NAME_SIZE);
+        if (ticket_has_name(t, name))
+            continue;
+        if (a->name_bytes + size > ACCESS_MAX_NAME_BYTES ||
+            buf_add(&t->names, name, size) != ERR_OK) {
+            log_warn(LOG_NODE, "the shares have too many file names; deleting "
+                               "a further file does not revoke its share");
+            return;
+        }
+        a->name_bytes += size;
+    }
+}
+
+void node_access_add_names(struct node *n, const struct hash *id,
+                           struct slice names)
+{
+    struct access_ticket *t = find_ticket(&n->access, id);
+
+    if (t != NULL)
+        add_names(&n->access, t, names);
+}
+
+bool node_access_holds(const struct node *n, const struct hash *h)
+{
+    const struct access_ticket *t = find_ticket(&n->access, h);
+
+    return t != NULL && !t->is_doc && end_of(t) > clock_wall_ms();
 }
 
 static enum err put_ticket(struct node_access *a, const struct access_ticket *t)
@@ -180,6 +267,7 @@ static enum err put_ticket(struct node_access *a, const struct access_ticket *t)
     more[a->tickets_len] = *t;
     more[a->tickets_len].is_reading = false;
     more[a->tickets_len].children = NULL;
+    buf_init(&more[a->tickets_len].names, ACCESS_MAX_NAME_BYTES);
     more[a->tickets_len++].children_len = 0;
     return ERR_OK;
 }
@@ -189,7 +277,7 @@ static void drop_expired(struct node_access *a)
     uint64_t now_ms = clock_wall_ms();
 
     for (size_t i = a->tickets_len; i-- > 0;)
-        if (a->tickets[i].expires_ms <= now_ms)
+        if (end_of(&a->tickets[i]) <= now_ms)
             drop_ticket(a, &a->tickets[i]);
 }
 
@@ -198,8 +286,7 @@ static void schedule_expiry(struct node_access *a)
     uint64_t now_ms = clock_wall_ms(), next_ms = now_ms + EXPIRY_POLL_MS;
 
     for (size_t i = 0; i < a->tickets_len; i++)
-        if (a->tickets[i].expires_ms < next_ms)
-            next_ms = a->tickets[i].expires_ms;
+        next_ms = min_u64(next_ms, end_of(&a->tickets[i]));
     if (a->tickets_len > 0)
         timer_start(a->expiry, next_ms > now_ms ? next_ms - now_ms : 0);
 }
@@ -282,7 +369,8 @@ static void read_children(struct node *n, struct access_ticket *t)
 {
     struct ticket_reading *r;
 
-    if (!t->is_sequence || t->children != NULL || t->is_reading)
+    if (!t->is_sequence || t->children != NULL || t->is_reading ||
+        t->expires_ms == 0)
         return;
     r = calloc(1, sizeof *r);
     if (r == NULL)
@@ -298,25 +386,45 @@ static enum err merge_ticket(struct node_access *a,
                              const struct access_ticket *t)
 {
     struct access_ticket *old = find_ticket(a, &t->id);
+    enum err e = old == NULL ? put_ticket(a, t) : ERR_OK;
 
+    if (e != ERR_OK)
+        return e;
     if (old == NULL)
-        return put_ticket(a, t);
-    old->is_sequence |= t->is_sequence;
-    if (old->expires_ms < t->expires_ms)
-        old->expires_ms = t->expires_ms;
+        old = &a->tickets[a->tickets_len - 1];
+    /* A mere hold must neither widen an existing grant nor shape a new one. */
+    if (old->expires_ms == 0)
+        old->is_sequence = t->is_sequence;
+    else if (t->expires_ms != 0)
+        old->is_sequence |= t->is_sequence;
+    old->expires_ms = max_u64(old->expires_ms, t->expires_ms);
+    old->held_ms = max_u64(old->held_ms, t->held_ms);
+    add_names(a, old, (struct slice){t->names.ptr, t->names.len});
     return ERR_OK;
 }
 
-static enum err add_ticket(struct node *n, const struct access_ticket *t)
+/* If any peer may read, the ticket needs no grant. The exception is a blob when cluster.secret is set:
+ * if that blob is also a document value, non-members need its ticket. */
+static struct access_ticket omit_needless_grant(const struct node *n,
+                                                const struct access_ticket *t)
 {
+    struct access_ticket out = *t;
+
+    if (node_access_rule(n) == ACCESS_ANYONE &&
+        (t->is_doc || *n->config->cluster_secret == '\0'))
+        out.expires_ms = 0;
+    return out;
+}
+
+static enum err add_ticket(struct node *n, const struct access_ticket *wanted)
+{
+    const struct access_ticket needed = omit_needless_grant(n, wanted);
+    const struct access_ticket *t = &needed;
     struct node_access *a = &n->access;
     bool is_open = node_access_rule(n) == ACCESS_ANYONE;
     enum err e = ERR_OK;
 
-    /* If any peer may read, the ticket need not be recorded. The exception is a blob when
-     * cluster.secret is set: if that blob is also a document value, non-members need its
-     * ticket. */
-    if (is_open && (t->is_doc || *n->config->cluster_secret == '\0'))
+    if (end_of(t) == 0)
         return ERR_OK;
     expire_tickets(n);
     e = merge_ticket(a, t);
@@ -337,7 +445,7 @@ enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
         return e;
     for (size_t i = lasting.tickets_len; i-- > 0;)
         if (find_ticket(&n->access, &lasting.tickets[i].id) == NULL)
-            lasting.tickets[i] = lasting.tickets[--lasting.tickets_len];
+            drop_ticket(&lasting, &lasting.tickets[i]);
     e = merge_ticket(&lasting, t);
     if (e == ERR_OK)
         e = save_as(n, LASTING_FILE, &lasting);
@@ -362,6 +470,9 @@ enum err node_access_revoke(struct node *n, const struct hash *id)
 
     if (t == NULL)
         return ERR_NOT_FOUND;
+    /* `firn send` stores its collection as a new cached file. */
+    if (!t->is_doc)
+        store_end_protection(n->store, &t->id, NULL, NULL);
     drop_ticket(&n->access, t);
     node_access_check(n);
     return save_access(n);
@@ -868,13 +979,27 @@ static enum err read_ticket(struct node_access *a, const char *text)
     char kind[8], id[HASH_TEXT_SIZE];
     struct access_ticket t = {0};
 
-    if (sscanf(text, "%7s %64s %" SCNu64 " %" SCNu64, kind, id, &t.made_ms,
-               &t.expires_ms) != 4 ||
+    if (sscanf(text, "%7s %64s %" SCNu64 " %" SCNu64 " %" SCNu64, kind, id,
+               &t.made_ms, &t.expires_ms, &t.held_ms) < 4 ||
         hash_parse(id, &t.id) != ERR_OK)
         return ERR_CORRUPT;
     t.is_doc = strcmp(kind, kinds[2]) == 0;
     t.is_sequence = strcmp(kind, kinds[1]) == 0;
     return put_ticket(a, &t);
+}
+
+static enum err read_name(struct node_access *a, char *text)
+{
+    size_t len;
+
+    if (a->tickets_len == 0 ||
+        base64_parse(text, strlen(text), (uint8_t *)text, &len) != ERR_OK ||
+        file_name_fault((struct slice){(uint8_t *)text, len}) != NULL)
+        return ERR_CORRUPT;
+    text[len] = '\0';
+    add_names(a, &a->tickets[a->tickets_len - 1],
+              (struct slice){(uint8_t *)text, len + 1});
+    return ERR_OK;
 }
 
 static enum err parse_line(char *line, void *arg)
@@ -888,6 +1013,8 @@ static enum err parse_line(char *line, void *arg)
         return add_node(a, value, NULL) == ERR_OK ? ERR_OK : ERR_CORRUPT;
     if (strcmp(line, "ticket") == 0)
         return read_ticket(a, value);
+    if (strcmp(line, "name") == 0)
+        return read_name(a, value);
     if (strcmp(line, "peers") != 0)
         return ERR_CORRUPT;
     a->rule = strcmp(value, "anyone") == 0   ? ACCESS_ANYONE
@@ -947,8 +1074,7 @@ void node_access_close(struct node *n)
 {
     struct node_access *a = &n->access;
 
-    while (a->tickets_len > 0)
-        drop_ticket(a, &a->tickets[a->tickets_len - 1]);
+    drop_tickets(a);
     timer_free(a->expiry);
     timer_free(a->proof_poll);
     free(a->tickets);

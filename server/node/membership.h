@@ -170,21 +170,28 @@ void cluster_audit_removal(struct node *n, const struct node_id *id,
 #define ACCESS_MAX_NODES 1000
 #define ACCESS_REFUSED 64
 #define ACCESS_MAX_TICKETS 10000
+/* Of the file names of all tickets. Further names are not recorded. */
+#define ACCESS_MAX_NAME_BYTES (2u << 20)
 #define ACCESS_TICKET_MS (UINT64_C(7) * 86400 * 1000) /* default lifetime */
 #define ACCESS_TICKET_MAX_S (UINT64_C(3650) * 86400)
 /* The expiry time of a share that lasts until it is revoked: the last second of the year 9999. */
 #define ACCESS_NEVER_MS UINT64_C(253402300799000)
 
 /* The blob or document that a ticket refers to. Any peer may read this object until the
- * ticket expires. */
+ * ticket expires, and a blob is not evicted until then. */
 struct access_ticket {
     struct hash id; /* a blob hash or a document id */
     bool is_doc;
     /* the ticket also covers the blobs that this blob lists */
     bool is_sequence;
     uint64_t made_ms, expires_ms; /* wall clock */
-    bool is_reading;              /* private: `children` is being read */
-    struct hash *children;        /* private; sorted; NULL: not read yet */
+    /* The blob is held at least until this time. Under the rule "anyone", a ticket has only this
+     * time, so that it grants nothing if the rule changes. */
+    uint64_t held_ms;
+    /* The files whose deletion revokes the ticket (server/files/shares.h). A NUL follows each name. */
+    struct buf names;
+    bool is_reading;       /* private: `children` is being read */
+    struct hash *children; /* private; sorted; NULL: not read yet */
     size_t children_len;
 };
 
@@ -195,6 +202,7 @@ struct node_access {
     size_t nodes_len;
     struct access_ticket *tickets;
     size_t tickets_len;
+    size_t name_bytes; /* of all tickets */
     bool follows_store;
     struct timer *expiry; /* fires when the next ticket expires */
     struct timer
@@ -232,14 +240,21 @@ struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id);
 ERR_RESULT enum err node_access_set(struct node *n, enum access_rule rule,
                                     const struct node_id *nodes, size_t len);
 
-/* Record a new ticket, unless any peer may read its object anyway. Errors are
- * those of node_access_set(). */
+/* Record or extend a ticket. If any peer may read its object anyway, only a hold is recorded, and only
+ * if `t` has one. Errors are those of node_access_set(). */
 ERR_RESULT enum err node_access_add_ticket(struct node *n,
                                            const struct access_ticket *t);
 /* Record many tickets of documents with one write of the file, whatever the rule is. */
 ERR_RESULT enum err node_access_add_tickets(struct node *n,
                                             const struct access_ticket *at,
                                             size_t len);
+/* Add names to the ticket for `id`, if there is one. node_access_save() stores them, and logs a failure. */
+void node_access_add_names(struct node *n, const struct hash *id,
+                           struct slice names);
+void node_access_save(const struct node *n);
+bool ticket_has_name(const struct access_ticket *t, const char *name);
+/* Does a ticket hold this blob? */
+bool node_access_holds(const struct node *n, const struct hash *h);
 /* Revoke the ticket for `id`. Returns ERR_NOT_FOUND if there is none. */
 ERR_RESULT enum err node_access_revoke(struct node *n, const struct hash *id);
 /* Revoke the share of a document that is about to be deleted, if there is one. The share would

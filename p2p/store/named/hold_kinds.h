@@ -60,7 +60,9 @@ enum hold_block {
       NULL)                                                                    \
     X(PRELOAD, "preload", KEEP, "preload", NULL, false, NEVER, IMAGES, NULL)   \
     X(DOUBT, "doubt", PRUNE, NULL, NULL, false, NEVER, IMAGES,                 \
-      "firn images overlay --unregister")
+      "firn images overlay --unregister")                                      \
+    X(SHARE, "share", EVICTION, NULL, NULL, false, NEVER, BLOBS,               \
+      "firn shares --revoke")
 
 enum hold_kind {
 #define HOLD_KIND_ENUM(name, ...) HOLD_##name,

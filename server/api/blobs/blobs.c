@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/ranges.h"
@@ -18,10 +19,12 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
+#include "server/files/shares.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "store/blob_check.h"
+#include "store/file_list/file_entry.h"
 #include "store/store.h"
 
 /* ---- list items ---------------------------------------------------------*/
@@ -167,6 +170,7 @@ struct blob_ticket_job {
     bool is_named;        /* the ticket gets a label */
     bool opens;           /* a share is opened */
     struct ticket ticket; /* `node` and the label are results */
+    struct buf names;     /* of the share's files */
     struct share share;   /* a result */
 };
 
@@ -340,6 +344,7 @@ static void ticket_row(enum err e, const struct store_item *items, size_t len,
                        bool more, void *arg)
 {
     struct blob_ticket_job *t = arg;
+    uint64_t now_ms = clock_wall_ms();
 
     /* A request that has timed out must not open a share afterwards. */
     if (e == ERR_OK && !job_is_open(&t->job))
@@ -349,22 +354,40 @@ static void ticket_row(enum err e, const struct store_item *items, size_t len,
     if (e == ERR_OK)
         e = node_p2p_own(t->job.node, &t->ticket.node);
     if (e == ERR_OK)
-        e = share_resolve(&t->job,
-                          &(struct access_ticket){
-                              .id = t->ticket.hash,
-                              .is_sequence = t->ticket.is_hashseq,
-                              .made_ms = clock_wall_ms(),
-                              .expires_ms = clock_wall_ms() + t->expires_ms},
-                          t->opens, &t->share);
+        e = share_resolve(
+            &t->job,
+            &(struct access_ticket){.id = t->ticket.hash,
+                                    .is_sequence = t->ticket.is_hashseq,
+                                    .made_ms = now_ms,
+                                    .expires_ms = now_ms + t->expires_ms,
+                                    .held_ms = now_ms + t->expires_ms,
+                                    .names = t->names},
+            t->opens, &t->share);
     job_finish(&t->job, e);
 }
 
 /* A ticket for a blob that is not here would be useless. */
+static void stat_shared(enum err e, void *arg)
+{
+    struct blob_ticket_job *t = arg;
+
+    if (e == ERR_OK)
+        store_stat(t->job.node->store, &t->ticket.hash, ticket_row, t);
+    else
+        job_finish(&t->job, e);
+}
+
 static void ticket_run(void *arg)
 {
     struct blob_ticket_job *t = arg;
 
-    store_stat(t->job.node->store, &t->ticket.hash, ticket_row, t);
+    file_shares_choose_names(t->job.node->store, &t->ticket.hash, &t->names,
+                             stat_shared, t);
+}
+
+static void ticket_release(void *arg)
+{
+    buf_clear(&((struct blob_ticket_job *)arg)->names);
 }
 
 /* ---- http: list ---------------------------------------------------------*/
@@ -548,15 +571,48 @@ static bool may_share_blob(const struct call *c)
            ACL_ALLOWED;
 }
 
+static bool are_file_names(const struct buf *names)
+{
+    const char *text = (const char *)names->ptr;
+
+    if (names->len > 0 && text[names->len - 1] != '\0')
+        return false;
+    for (size_t at = 0; at < names->len; at += strlen(text + at) + 1)
+        if (file_name_fault(slice_of_string(text + at)) != NULL)
+            return false;
+    return true;
+}
+
+static bool read_share_names(struct call *c, struct buf *out)
+{
+    const char *one = uri_param(&c->uri, "file");
+    const char *many = uri_param(&c->uri, "files_b64");
+
+    buf_init(out, 2 * URI_MAX);
+    if (buf_reserve(out, URI_MAX) != ERR_OK)
+        reply_err(c, ERR_NOMEM, SUBJECT_BLOB, NULL);
+    else if (many != NULL &&
+             (base64_parse(many, strlen(many), out->ptr, &out->len) != ERR_OK ||
+              !are_file_names(out)))
+        reply_invalid(c, "?files_b64",
+                      "the value must be base64 of file names, each followed "
+                      "by a NUL");
+    else if (one != NULL && (file_name_fault(slice_of_string(one)) != NULL ||
+                             buf_add(out, one, strlen(one) + 1) != ERR_OK))
+        reply_invalid(c, "?file", "the value must be the name of a file");
+    return c->response == NULL;
+}
+
 void handle_blob_ticket(struct call *c)
 {
-    struct blob_ticket_job *t = call_job(c, sizeof *t, ticket_run, NULL);
+    struct blob_ticket_job *t =
+        call_job(c, sizeof *t, ticket_run, ticket_release);
     const char *format = uri_param(&c->uri, "format");
 
     if (t == NULL || !read_hash(c, c->args[0], &t->ticket.hash) ||
         !read_flag(c, "sequence", &t->ticket.is_hashseq) ||
         !read_flag(c, "named", &t->is_named) ||
-        !read_flag(c, "open", &t->opens))
+        !read_flag(c, "open", &t->opens) || !read_share_names(c, &t->names))
         return;
     t->opens =
         (t->opens || uri_param(&c->uri, "open") == NULL) && may_share_blob(c);

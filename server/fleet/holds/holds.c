@@ -198,6 +198,31 @@ static int compare_items(const void *a, const void *b)
                                   : strcmp(x->name, y->name);
 }
 
+static void add_share(const struct hold_query *q, const char *name,
+                      const char *argument)
+{
+    if (q->kind == HOLD_SHARE)
+        add_computed(q, name, argument);
+}
+
+/* The share of a collection also holds its files. The collection is then not listed as a cached file. */
+static void add_container_shares(struct hold_listing *l)
+{
+    for (size_t i = l->len; i-- > 0;) {
+        const struct hash hash = l->at[i].hash;
+
+        if (hash_equal(&hash, &l->hash) ||
+            !node_access_holds(l->holds->cfg.node, &hash))
+            continue;
+        if (i == 0 || !hash_equal(&l->at[i - 1].hash, &hash))
+            holds_query(l->holds, &(struct hold_query){.hash = &hash,
+                                                       .found = add_share,
+                                                       .arg = l});
+        if (l->at[i].kind == HOLD_CACHE)
+            l->at[i] = l->at[--l->len];
+    }
+}
+
 static void on_reasons(enum err e, const struct store_reason *at, size_t len,
                        void *arg)
 {
@@ -212,6 +237,7 @@ static void on_reasons(enum err e, const struct store_reason *at, size_t len,
     if (l->err == ERR_OK && l->len == 0)
         l->err = ERR_NOT_FOUND;
     if (l->err == ERR_OK) {
+        add_container_shares(l);
         holds_query(l->holds, &q);
         /* A blob with another hold is not listed as a cached file. */
         if (l->len > 1 && l->at[0].kind == HOLD_CACHE &&
@@ -246,11 +272,14 @@ void holds_list(struct holds *h, const struct hash *hash, bool with_versions,
 enum store_hold holds_find_strongest(const struct holds *h,
                                      const struct hash *hash)
 {
+    struct hold_query q = {.hash = hash};
     unsigned blocks;
 
     if (h == NULL || h->is_closed)
         return STORE_HOLDS_UNKNOWN;
-    blocks = holds_query(h, &(struct hold_query){.hash = hash});
+    blocks = holds_query(h, &q);
+    if (q.kinds == 1u << HOLD_SHARE)
+        return STORE_SHARED;
     if (blocks & BLOCKS_EVICTION)
         return STORE_HELD;
     return blocks & BLOCKS_PRUNE ? STORE_SPARED : STORE_UNHELD;
@@ -259,16 +288,17 @@ enum store_hold holds_find_strongest(const struct holds *h,
 static enum err add_if_held(struct holds *h, const struct hash *hash,
                             struct map *held)
 {
-    return map_get(held, hash) == NULL &&
-                   holds_find_strongest(h, hash) == STORE_HELD
-               ? map_set(held, hash, h)
-               : ERR_OK;
+    enum store_hold hold = holds_find_strongest(h, hash);
+
+    return hold == STORE_HELD || hold == STORE_SHARED ? map_set(held, hash, h)
+                                                      : ERR_OK;
 }
 
 /* The overlays of other nodes hold a cached file only until those nodes have fetched it. */
 void holds_measure_cache(struct holds *h, cache_sum_fn *done, void *arg)
 {
     const struct overlay_filter own = {.is_own = true};
+    const struct node_access *access = &h->cfg.node->access;
     enum err e = h->is_closed ? ERR_CLOSED : ERR_OK;
     const struct registered_overlay *r;
     const struct disk_address *a;
@@ -282,6 +312,8 @@ void holds_measure_cache(struct holds *h, cache_sum_fn *done, void *arg)
     for (size_t it = 0; e == ERR_OK && (r = overlays_next(h->cfg.overlays, &own,
                                                           &it)) != NULL;)
         e = add_if_held(h, &r->hash, &held);
+    for (size_t i = 0; e == ERR_OK && i < access->tickets_len; i++)
+        e = add_if_held(h, &access->tickets[i].id, &held);
     if (e == ERR_OK) {
         store_sum_cached(h->cfg.node->store, held, done, arg);
     } else {
@@ -290,14 +322,8 @@ void holds_measure_cache(struct holds *h, cache_sum_fn *done, void *arg)
     }
 }
 
-/* A share is no hold, but it shows that a user wants the cached file. */
 static bool is_copy_needed(const struct hash *hash, void *arg)
 {
-    const struct node *n = ((struct holds *)arg)->cfg.node;
-
-    for (size_t i = 0; i < n->access.tickets_len; i++)
-        if (hash_equal(&n->access.tickets[i].id, hash))
-            return true;
     return holds_query(arg, &(struct hold_query){.hash = hash}) !=
            BLOCKS_NOTHING;
 }

@@ -79,7 +79,7 @@ unsigned holds_query(const struct holds *h, struct hold_query *q);
 enum store_hold holds_find_strongest(const struct holds *h,
                                      const struct hash *hash);
 
-/* Measure the cached files that VMs and overlays keep from eviction. See store_sum_cached(). */
+/* Measure the cached files that VMs, overlays and shares keep from eviction. See store_sum_cached(). */
 void holds_measure_cache(struct holds *h, cache_sum_fn *done, void *arg);
 
 /* One reason for which this node keeps a blob. */

@@ -9,6 +9,7 @@
 #include "server/fleet/rollout/histories.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/fleet/rollout/rules.h"
+#include "server/node/node.h"
 
 /* Report one hold of the kind `q->kind`. For a hold on a blob, `firn ls --why` shows `name`, and the
  * kind's release command followed by `argument`. If `argument` is "", it shows no command. */
@@ -74,6 +75,17 @@ static void find_doubts(const struct holds_config *cfg, struct hold_query *q)
             snprintf(name, sizeof name, "%s:%s", d->name, d->version);
             report(q, name, d->id);
         }
+}
+
+static void find_share(const struct holds_config *cfg, struct hold_query *q)
+{
+    char name[HASH_TEXT_SIZE], id[HASH_TEXT_SIZE];
+
+    if (!node_access_holds(cfg->node, q->hash))
+        return;
+    hash_format_short(q->hash, name);
+    hash_format(q->hash, id);
+    report(q, name, id);
 }
 
 /* ---- holds of the cluster on a version ------------------------------------*/
@@ -155,6 +167,7 @@ static const struct {
     {HOLD_OVERLAY, find_overlays, find_derived},
     {HOLD_PRELOAD, NULL, find_preloads},
     {HOLD_DOUBT, find_doubts, NULL},
+    {HOLD_SHARE, find_share, NULL},
 };
 
 unsigned holds_query(const struct holds *h, struct hold_query *q)
