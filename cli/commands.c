@@ -48,7 +48,7 @@ static const struct {
     const struct cmd *table;
     const char *title;
 } cmd_tables[] = {
-    {collections_commands, "Files and images"},
+    {send_commands, "Files and images"},
     {get_commands, NULL},
     {add_commands, NULL},
     {remove_commands, NULL},

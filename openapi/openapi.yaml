@@ -11311,6 +11311,7 @@ components:
         max_bps: {type: integer, format: int64, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}
         name: {type: string, description: "File name. The default is taken from the URL."}
+        keep: {type: string, enum: [cache], description: "Store the result as a cached file, to which `PUT /api/v1/files/{name}?hash=` can give a name. Excludes `tag`."}
         tag: {$ref: "#/components/schemas/TagName"}
     ImageImport:
       type: object

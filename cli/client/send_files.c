@@ -131,8 +131,9 @@ static enum err put_file(struct file_sender *s, struct file_reader *r,
     path_auto_t base = {0};
     enum err e;
 
-    upload_base_path(
-        &base, (const char *)s->sent->list->entries[entry].path.ptr, NULL);
+    upload_base_path(&base,
+                     (const char *)s->sent->list->entries[entry].path.ptr,
+                     s->sent->base_name);
     r->file.count = r->worker->done;
     r->file.stop = r->worker->stop;
     e = upload_blob(&r->worker->cli, &r->file, "/api/v1/blobs?keep=cache",

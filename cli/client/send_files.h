@@ -18,6 +18,7 @@ struct sent_files {
     struct stat_cache *cache; /* of `list`, for this node; may be NULL */
     bool skips_unreadable;    /* a file that has vanished is always skipped */
     bool checks_known;
+    const char *base_name; /* as the `tag` of upload_base_path(); may be NULL */
     char (*hashes)[HASH_TEXT_SIZE];
     enum err *
         failures; /* the read error of a skipped file, or ERR_OK; ERR_CONFLICT: it kept changing */

@@ -1,4 +1,4 @@
-/* firn send, and firn add of a folder.
+/* The steps of an upload:
  *
  *   1. tree_read() lists the files, folders and links.
  *   2. send_files() uploads the files concurrently as cached files, so an
@@ -6,31 +6,19 @@
  *      that are unchanged since the previous run (stat_cache.h).
  *   3. make_collection() creates the collection, which keeps its files. If the
  *      node lacks one of them, steps 2 and 3 are repeated. */
-#include <inttypes.h>
+#include "cli/cmd/collections.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/base64.h"
-#include "base/shell.h"
 #include "base/text.h"
-#include "cli/client/failover.h"
-#include "cli/client/send_files.h"
-#include "cli/cmd/cmd.h"
-#include "cli/cmd/collections.h"
-#include "cli/cmd/files/files.h"
-#include "cli/cmd/home_relay.h"
-#include "cli/util/exclude.h"
-#include "cli/util/human.h"
+#include "cli/util/opts.h"
 #include "cli/util/stat_cache.h"
 #include "cli/util/table.h"
-#include "cli/util/tree_read.h"
-#include "cli/util/uncarried.h"
-#include "crypto/ticket.h"
 
 enum { TRIES = 4 }; /* files may be evicted before the collection exists */
-
-/* ---- the collection ---- */
 
 /* Set the field `key`, or `key`_b64 if the bytes are not UTF-8. */
 static bool set_bytes(json_t *v, const char *key, const struct slice *bytes)
@@ -105,13 +93,21 @@ static enum err write_skipped(struct slice path, struct buf *out)
         out);
 }
 
-/* The result ends with a NUL. */
-static enum err write_entries(const struct sent_files *s, struct buf *out)
+static bool is_in_part(const struct slice *path, const struct slice *top)
+{
+    return top == NULL || slice_equal(manifest_top(path), *top);
+}
+
+/* Write the entries with this top-level name, or all for NULL. The result ends with a NUL. */
+static enum err write_entries(const struct sent_files *s,
+                              const struct slice *top, struct buf *out)
 {
     const struct tree_list *l = s->list;
     enum err e = buf_printf(out, "{\"entries\":[");
 
     for (size_t i = 0; e == ERR_OK && i < l->len; i++) {
+        if (!is_in_part(&l->entries[i].path, top))
+            continue;
         if (s->failures[i] == ERR_OK)
             e = write_entry(&l->entries[i], s->hashes[i], out);
         else if (s->failures[i] != ERR_NOT_FOUND)
@@ -121,28 +117,24 @@ static enum err write_entries(const struct sent_files *s, struct buf *out)
         struct slice path = slice_of_string((const char *)l->skipped.ptr + at);
 
         at += path.len + 1;
-        if (memchr(path.ptr, '/', path.len) != NULL)
+        if (memchr(path.ptr, '/', path.len) != NULL && is_in_part(&path, top))
             e = write_skipped(path, out);
     }
     return e == ERR_OK ? buf_add(out, "]}", sizeof "]}") : e;
 }
 
 static enum err make_collection(struct cli *c, const struct sent_files *s,
-                                const char *name, const char *tag, json_t **out,
-                                struct errmsg *em)
+                                const struct slice *top, struct path *path,
+                                json_t **out, struct errmsg *em)
 {
     struct http_request rq = {.method = "POST"};
     reply_auto_t reply = {0};
     struct buf body;
-    path_auto_t p = {0};
     enum err e;
 
     buf_init(&body, SIZE_MAX / 2);
-    e = write_entries(s, &body);
-    path_start(&p, "/api/v1/collections");
-    path_file_name(&p, name);
-    path_query(&p, "tag", tag);
-    rq.path = path_text(&p);
+    e = write_entries(s, top, &body);
+    rq.path = path_text(path);
     rq.json = (const char *)body.ptr;
     if (e == ERR_OK)
         e = http_send(c->http, &rq, &reply, em);
@@ -245,249 +237,88 @@ static struct stat_cache *open_cache(const struct cli *c, const struct opts *o,
     return stat_cache_open(l, scope, opts_has(o, "checksum"));
 }
 
-static enum err add_list(struct cli *c, const struct opts *o,
-                         const struct tree_list *l, struct uncarried *u,
-                         json_t **out, struct errmsg *em)
+enum err collection_read(struct cli *c, const struct opts *o,
+                         const char *const *paths, size_t len,
+                         struct exclude_list *excludes,
+                         struct collection_upload *u, struct errmsg *em)
 {
-    struct sent_files s = {.list = l,
-                           .skips_unreadable = opts_has(o, "skip-unreadable")};
-    char name[256];
-    enum err e = ERR_NOMEM;
+    struct tree_read_config config = {.opts = o,
+                                      .cli = c,
+                                      .excludes = excludes,
+                                      .uncarried = &u->uncarried,
+                                      .note = note_path,
+                                      .arg = c};
+    struct sent_files *s = &u->sent;
+    enum err e;
 
-    s.hashes = calloc(l->len, sizeof *s.hashes);
-    s.failures = calloc(l->len, sizeof *s.failures);
-    if (s.hashes == NULL || s.failures == NULL)
-        goto done;
-    choose_name(l, name, sizeof name);
-    s.cache = open_cache(c, o, l);
-    note_uncarried(c, &s, u);
+    *u = (struct collection_upload){0};
+    e = tree_read(paths, len, &config, &u->list, em);
+    if (e != ERR_OK)
+        return e;
+    note_unsafe_links(c, &u->list);
+    choose_name(&u->list, u->name, sizeof u->name);
+    s->list = &u->list;
+    s->skips_unreadable = opts_has(o, "skip-unreadable");
+    s->hashes = calloc(u->list.len, sizeof *s->hashes);
+    s->failures = calloc(u->list.len, sizeof *s->failures);
+    return s->hashes != NULL && s->failures != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+void collection_upload_clear(struct collection_upload *u)
+{
+    free(u->sent.hashes);
+    free(u->sent.failures);
+    tree_list_clear(&u->list);
+    uncarried_clear(&u->uncarried);
+}
+
+enum err collection_store(struct cli *c, const struct opts *o,
+                          struct collection_upload *u, bool is_kept,
+                          json_t **out, struct errmsg *em)
+{
+    struct sent_files *s = &u->sent;
+    path_auto_t p = {0};
+    enum err e = ERR_OK;
+
+    path_start(&p, "/api/v1/collections");
+    if (is_kept) {
+        path_file_name(&p, u->name);
+        path_query(&p, "tag", opts_value(o, "tag"));
+    } else {
+        path_query(&p, "keep", "cache");
+    }
+    /* An earlier attempt may have stored the files on another member. */
+    memset(s->hashes, 0, u->list.len * sizeof *s->hashes);
+    memset(s->failures, 0, u->list.len * sizeof *s->failures);
+    s->cache = open_cache(c, o, &u->list);
+    note_uncarried(c, s, &u->uncarried);
     for (int i = 0; i < TRIES; i++) {
-        s.checks_known = i > 0;
+        s->checks_known = i > 0;
         err_set(em, "%s", "");
-        e = send_files(c, &s, name, em);
+        e = send_files(c, s, u->name, em);
         if (e == ERR_OK)
-            e = note_failures(c, &s, em);
+            e = note_failures(c, s, em);
         if (e != ERR_OK)
             break;
-        e = make_collection(c, &s, name, opts_value(o, "tag"), out, em);
+        e = make_collection(c, s, NULL, &p, out, em);
         /* These two errors mean that the node has evicted a file in the
          * meantime. */
         if (e != ERR_CONFLICT && e != ERR_NOT_FOUND)
             break;
     }
-done:
-    stat_cache_close(s.cache);
-    free(s.hashes);
-    free(s.failures);
+    stat_cache_close(s->cache);
+    s->cache = NULL;
+    if (e == ERR_OK && !is_kept)
+        (void)json_object_set_new(*out, "name", json_string(u->name));
     return e;
 }
 
-enum err collection_add(struct cli *c, const struct opts *o,
-                        const char *const *paths, size_t len,
-                        struct exclude_list *excludes, json_t **out,
-                        struct errmsg *em)
+enum err collection_store_part(struct cli *c, const struct collection_upload *u,
+                               const char *top, json_t **out, struct errmsg *em)
 {
-    struct uncarried uncarried = {0};
-    struct tree_read_config config = {.opts = o,
-                                      .cli = c,
-                                      .excludes = excludes,
-                                      .uncarried = &uncarried,
-                                      .note = note_path,
-                                      .arg = c};
-    struct tree_list l = {0};
-    enum err e;
+    const struct slice name = slice_of_string(top);
+    path_auto_t p = {0};
 
-    e = tree_read(paths, len, &config, &l, em);
-    if (e == ERR_OK) {
-        note_unsafe_links(c, &l);
-        do
-            e = add_list(c, o, &l, &uncarried, out, em);
-        while (e != ERR_OK && failover_leave_full(c, em));
-    }
-    tree_list_clear(&l);
-    uncarried_clear(&uncarried);
-    return e;
+    path_start(&p, "/api/v1/collections?keep=cache");
+    return make_collection(c, &u->sent, &name, &p, out, em);
 }
-
-/* ---- firn send ---- */
-
-void label_ticket(json_t *response, const char *name, uint64_t bytes)
-{
-    char text[TICKET_TEXT_SIZE];
-    struct ticket t;
-
-    if (strlen(name) > TICKET_NAME_MAX || strchr(name, '/') != NULL ||
-        ticket_parse(api_str(response, "ticket"), TICKET_BLOB, &t, NULL) !=
-            ERR_OK)
-        return;
-    snprintf(t.name, sizeof t.name, "%s", name);
-    t.bytes = bytes;
-    ticket_format(&t, text);
-    json_object_set_new(response, "ticket", json_string(text));
-}
-
-/* Members need no share. */
-static enum err query_ticket(struct cli *c, const char *hash,
-                             bool is_for_members, json_t **out,
-                             struct errmsg *em)
-{
-    const struct thing t = {.method = "GET",
-                            .prefix = "/api/v1/blobs/",
-                            .name = hash,
-                            .suffix = "/ticket?sequence=true",
-                            .query = is_for_members ? "&open=false" : NULL};
-
-    return thing_call(c, &t, NULL, out, em);
-}
-
-static void print_exclude_option(const char *name, const char *value)
-{
-    char shown[MANIFEST_PATH_MAX + 1];
-
-    term_clean(value, shown, sizeof shown);
-    fprintf(stderr, " --%s=%s", name, shell_quoted(shown).text);
-}
-
-/* Without the same patterns, a mirror would delete its own files at the excluded paths. */
-static void note_mirror_command(const struct cli *c, const struct opts *o,
-                                const struct exclude_list *excludes,
-                                const char *ticket)
-{
-    const char *file;
-
-    if (c->quiet || c->json ||
-        (!opts_has(o, "exclude") && !opts_has(o, "exclude-from")))
-        return;
-    fputs(
-        "To update a mirror and keep its excluded paths:\n  firn get --delete",
-        stderr);
-    for (size_t i = 0; i < excludes->len; i++) {
-        const struct exclude_rule *r = &excludes->rules[i];
-
-        /* A full path in a file does not apply to a mirror in another place. */
-        if (r->is_from_file ? r->local_prefix > 0 && !r->is_include
-                            : !r->is_incidental || r->is_used)
-            print_exclude_option("exclude", r->text + r->local_prefix);
-    }
-    for (size_t i = 0; (file = opts_nth(o, "exclude-from", i)) != NULL; i++)
-        print_exclude_option("exclude-from", file);
-    fputc(' ', stderr);
-    term_line(stderr, ticket);
-}
-
-/* Standard output has only the command to paste on the other node. */
-static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
-{
-    uint64_t files = api_u64(collection, "files", 0);
-    char size[HUMAN_SIZE];
-
-    if (c->json) {
-        json_object_update(collection, ticket);
-        return cli_print_json(collection);
-    }
-    human_size(api_u64(collection, "bytes", 0), size);
-    home_relay_warn(c, api_str(ticket, "ticket"));
-    cli_note_share(c, ticket, api_str(collection, "hash"));
-    cli_note(c, "%s: %" PRIu64 " file%s, %s. To get %s on another node:",
-             api_str(collection, "name"), files, files == 1 ? "" : "s", size,
-             files == 1 ? "it" : "them");
-    if (!c->quiet)
-        fputs("firn get ", stdout);
-    term_line(stdout, api_str(ticket, "ticket"));
-    return ERR_OK;
-}
-
-/* Like `firn get`, the command prints the hash for scripts. */
-static enum err print_delivered(const struct cli *c, const json_t *collection)
-{
-    if (c->json)
-        return cli_print_json(collection);
-    if (c->quiet || !term_is_tty(stdout))
-        term_line(stdout, api_str(collection, "hash"));
-    return ERR_OK;
-}
-
-static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
-{
-    json_auto_t *collection = NULL, *ticket = NULL;
-    const char **paths = calloc(opts_args(o), sizeof *paths);
-    bool has_targets = opts_has(o, "to");
-    struct exclude_list excludes = {0};
-    enum err e = paths != NULL ? send_to_check(c, o, em) : ERR_NOMEM;
-
-    for (size_t i = 0; paths != NULL && i < opts_args(o); i++)
-        paths[i] = opts_arg(o, i);
-    if (e == ERR_OK)
-        e = exclude_load(&excludes, o, em);
-    if (e == ERR_OK)
-        e = collection_add(c, o, paths, opts_args(o), &excludes, &collection,
-                           em);
-    if (e == ERR_OK)
-        e = query_ticket(c, api_str(collection, "hash"), has_targets, &ticket,
-                         em);
-    if (e == ERR_OK)
-        label_ticket(ticket, api_str(collection, "name"),
-                     api_u64(collection, "allocated_bytes",
-                             api_u64(collection, "bytes", 0)));
-    if (e == ERR_OK)
-        note_mirror_command(c, o, &excludes, api_str(ticket, "ticket"));
-    if (e == ERR_OK && !has_targets)
-        e = print_sent(c, collection, ticket);
-    e = cli_result(e, em, "send");
-    if (e == ERR_OK && has_targets)
-        e = send_to_nodes(c, o, collection, api_str(ticket, "ticket"));
-    if (e == ERR_OK && has_targets)
-        e = print_delivered(c, collection);
-    if (e == ERR_OK)
-        shadowed_warn(c, o, "send");
-    exclude_clear(&excludes);
-    free(paths);
-    return e;
-}
-
-/* ---- options and help ---- */
-
-static const struct opt send_options[] = {
-    {"to", 0, "NODE", OPT_NODES, "copy to this member; can be repeated"},
-    {"tag", 't', "NAME", OPT_TAGS, "tag the result with NAME"},
-    {"exclude", 0, "PATTERN", OPT_FILES,
-     "skip matching paths; can be repeated"},
-    {"exclude-from", 0, "FILE", OPT_FILES,
-     "read a list of rsync, or a .gitignore file"},
-    {"skip-unreadable", 0, NULL, OPT_NOTHING,
-     "skip unreadable files instead of failing"},
-    {"times", 0, NULL, OPT_NOTHING, "keep modification times"},
-    {"checksum", 0, NULL, OPT_NOTHING, "also read files that seem unchanged"},
-    {0},
-};
-
-const struct cmd collections_commands[] = {
-    {.name = "send",
-     .synopsis = "PATH...",
-     .summary = "share files and folders with another node",
-     .help =
-         "Store the files and folders on the node and print the command that\n"
-         "downloads them on another node. The node serves them, even after a\n"
-         "restart, until `firn rm` or `firn prune --untagged` removes them.\n"
-         "Anyone who has the ticket can download them for a week, or until\n"
-         "`firn shares --revoke` revokes the share.\n"
-         "\n"
-         "With --to, that member downloads and keeps the files, and no share "
-         "is\n"
-         "created. The command waits until the member has them.\n"
-         "\n"
-         "A rule of --exclude or --exclude-from is relative to the folder, or\n"
-         "is a full path, such as /srv/*/.env. A rule that matches a file's\n"
-         "full path without being applied is an error. A file whose name ends\n"
-         "in .gitignore has Git's rules, relative to the folder.\n"
-         "\n"
-         "When the same paths are sent again, only files whose size, times or\n"
-         "inode have changed are read. If the command is interrupted, run it\n"
-         "again: it skips the files that the node already has.",
-     .options = send_options,
-     .min_args = 1,
-     .max_args = CMD_MANY,
-     .complete = OPT_FILES,
-     .exec = cmd_send},
-    {0},
-};

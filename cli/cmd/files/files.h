@@ -53,11 +53,6 @@ ERR_RESULT enum err folder_list_in_cluster(struct cli *c, const char *path,
 ERR_RESULT enum err folder_list(struct cli *c, const char *word,
                                 struct errmsg *em);
 
-/* ---- shadowed.c ---- */
-
-/* On a terminal, warn for each argument of the command `verb` whose name an older tag hides. */
-void shadowed_warn(const struct cli *c, const struct opts *o, const char *verb);
-
 /* ---- why.c ---- */
 
 /* `firn ls --why`. `word` names a file, a folder or a version of an image. */
@@ -79,6 +74,19 @@ ERR_RESULT enum err send_to_nodes(struct cli *c, const struct opts *o,
                                   const json_t *sent, const char *ticket);
 
 /* ---- shares.c ---- */
+
+/* GET the ticket at `path`, for a share of these files. A NUL follows each name. The caller releases
+ * `*out`. */
+ERR_RESULT enum err shares_request(struct cli *c, const struct path *path,
+                                   struct slice names, json_t **out,
+                                   struct errmsg *em);
+/* Add a label (crypto/ticket.h) to the field `ticket` of a node's response. The
+ * response stays as it is if `name` cannot be a label. */
+void label_ticket(json_t *response, const char *name, uint64_t bytes);
+/* cli_note_share() for the ticket of a file or folder. */
+void shares_note(const struct cli *c, const json_t *response, const char *hash);
+/* Is the node known to serve any node, with or without a share? */
+bool shares_hint_is_open(const struct cli *c);
 
 /* The items of GET /shares. The caller releases `*out`. */
 ERR_RESULT enum err shares_load(struct cli *c, json_t **out, struct errmsg *em);

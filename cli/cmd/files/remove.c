@@ -1,15 +1,19 @@
-/* firn rm. The node decides whether the content is deleted, and this command reports what remains. */
+/* firn rm. A name deletes the cluster's file, and a hash deletes this node's content. The node decides
+ * what remains, and this command reports it. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "base/shell.h"
 #include "cli/client/download.h"
 #include "cli/client/resolve.h"
+#include "cli/cmd/files/change.h"
 #include "cli/cmd/files/files.h"
 #include "cli/util/table.h"
 
 #define NAME_SIZE 256 /* bytes of a file name */
 #define ADVICE_SIZE (3 * NAME_SIZE)
+
+/* ---- blobs ---- */
 
 /* The search for the folder that contains a file. */
 struct folder_search {
@@ -146,13 +150,6 @@ static void note_shares(struct cli *c, const char *hash)
     }
 }
 
-static bool hint_is_open(struct cli *c)
-{
-    json_auto_t *access = api_hint(c, "/api/v1/access");
-
-    return strcmp(api_str(access, "peers"), "anyone") == 0;
-}
-
 static void warn_about_shares(struct cli *c, const char *hash, const char *name)
 {
     json_auto_t *response = hint_shares(c, hash);
@@ -161,7 +158,7 @@ static void warn_about_shares(struct cli *c, const char *hash, const char *name)
 
     term_clean(name, clean, sizeof clean);
     /* An open node needs no shares, so it does not know its tickets. */
-    if (json_array_size(shares) == 0 && hint_is_open(c))
+    if (json_array_size(shares) == 0 && shares_hint_is_open(c))
         cli_warn("The content of %s stays on this open node, so any ticket "
                  "still delivers it.\n"
                  "`firn ls --why %.10s` shows what keeps it.",
@@ -191,12 +188,10 @@ static void note_remainder(struct cli *c, const char *hash, const char *name,
     note_shares(c, hash);
 }
 
-static enum err remove_one(struct cli *c, const struct opts *o,
-                           const struct resolved *match, struct errmsg *em)
+static enum err remove_blob(struct cli *c, const struct opts *o,
+                            const struct resolved *match, struct errmsg *em)
 {
-    const char *name = opts_has(o, "name")   ? opts_value(o, "name")
-                       : match->is_file_name ? match->name
-                                             : NULL;
+    const char *name = match->is_file_name ? match->name : NULL;
     json_auto_t *before = NULL, *after = NULL;
     struct errmsg why = {0};
     enum err e = match->has_many_names
@@ -206,14 +201,8 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     e = request_removal(c, o, match->hash, name, em);
-    /* Removing the folder would not remove the requested name. */
-    if (strcmp(c->problem, "blob_tagged") == 0 && !opts_has(o, "name"))
+    if (strcmp(c->problem, "blob_tagged") == 0)
         hint_enclosing_folder(c, match->hash, em);
-    else if (e == ERR_NOT_FOUND && opts_has(o, "name"))
-        err_set(em,
-                "The node does not have this content under the name \"%s\". "
-                "`firn ls --why %.10s` lists its names.",
-                name, match->hash);
     if (e != ERR_OK)
         return e;
     if (name != NULL && find_status(c, match->hash, &after, &why) != ERR_OK) {
@@ -233,49 +222,169 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     return ERR_OK;
 }
 
-/* The hash alone would also remove the other names of the chosen version. */
+/* ---- files ---- */
+
+/* A ticket of another name, or of a folder, may still deliver the content. */
+static void report_tickets(struct cli *c, const struct opts *o,
+                           const char *name, const char *hash)
+{
+    if (c->quiet || c->json) {
+        if (opts_has(o, "force"))
+            warn_about_shares(c, hash, name);
+        return;
+    }
+    note_shares(c, hash);
+    if (shares_hint_is_open(c))
+        cli_note(c,
+                 "This node is open to all nodes, so any ticket delivers the "
+                 "content while it is cached.\n"
+                 "`firn rm %.*s` deletes the content.",
+                 FILE_HASH_DIGITS, hash);
+}
+
+/* A consumer cannot delete the cluster's file, but it may have a blob of that name. */
+static enum err remove_on_consumer(struct cli *c, const struct opts *o,
+                                   const char *name, struct errmsg *em)
+{
+    struct errmsg why = {0};
+    struct resolved blob;
+    enum err e = resolve_on_node(c, name, &blob, &why);
+
+    if (e == ERR_NOT_FOUND)
+        return ERR_REFUSED;
+    *em = why;
+    if (e == ERR_OK)
+        e = remove_blob(c, o, &blob, em);
+    if (e == ERR_OK)
+        cli_note(c, "This node is a consumer, so the cluster's file of that "
+                    "name stays.");
+    return e;
+}
+
+static enum err remove_file(struct cli *c, const struct opts *o,
+                            const char *word, size_t name_len,
+                            struct errmsg *em)
+{
+    char name[FILE_NAME_SIZE];
+    struct file_change f = file_change_make(o, name);
+    json_auto_t *old = NULL;
+    enum err e;
+
+    snprintf(name, sizeof name, "%.*s", (int)name_len, word);
+    e = file_delete(c, &f, &old, em);
+    if (file_is_consumer_refusal(c))
+        return remove_on_consumer(c, o, name, em);
+    if (e == ERR_OK) {
+        file_note_deletion(c, old);
+        report_tickets(c, o, name, api_str(old, "hash"));
+    }
+    return e;
+}
+
+/* ---- the command ---- */
+
 static enum err resolve_argument(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em)
 {
-    enum err e = resolve_hash(c, word, out, em);
+    const struct resolve_how how = {.accepts_own_list = true,
+                                    .accepts_path = true};
+    enum err e;
 
-    if (e == ERR_INVALID && out->is_file_name)
-        err_append(em, ": `firn rm HASH --name%c%s`",
-                   *out->name == '-' ? '=' : ' ', shell_word(out->name).text);
-    return e;
+    if (text_is_hash(word))
+        return resolve_hash(c, word, out, em);
+    e = resolve_word(c, word, &how, out, em);
+    if (out->is_unknown)
+        (void)resolve_hint_similar(c, word, &how, em);
+    if (e != ERR_OK || !out->is_file ||
+        out->file.name_len >= resolve_name_len(word))
+        return e;
+    err_set(em,
+            "This path is part of the folder \"%.*s\". Remove that folder, or "
+            "add it again without the path.",
+            (int)out->file.name_len, word);
+    return ERR_CONFLICT;
+}
+
+struct removal_target {
+    struct resolved match;
+    bool is_found;
+};
+
+/* An unknown argument is reported and skipped. After any other error, nothing is removed. */
+static enum err resolve_arguments(struct cli *c, const struct opts *o,
+                                  struct removal_target *all)
+{
+    enum err result = ERR_OK;
+
+    for (size_t i = 0; i < opts_args(o); i++) {
+        struct errmsg em = {0};
+        enum err e = resolve_argument(c, opts_arg(o, i), &all[i].match, &em);
+
+        all[i].is_found = e == ERR_OK;
+        if (e == ERR_OK)
+            continue;
+        cli_complain_about("rm", opts_arg(o, i), e, &em);
+        if (result == ERR_OK || e != ERR_NOT_FOUND)
+            result = e;
+        if (e != ERR_NOT_FOUND && e != ERR_INVALID)
+            break;
+    }
+    return result;
 }
 
 static enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    return resolve_each_with(c, o, 0, "rm", resolve_argument, remove_one);
+    struct removal_target *all = calloc(opts_args(o), sizeof *all);
+    enum err first = all != NULL ? resolve_arguments(c, o, all) : ERR_NOMEM;
+    bool continues = first == ERR_OK || first == ERR_NOT_FOUND;
+
+    for (size_t i = 0; continues && i < opts_args(o); i++) {
+        const struct resolved *match = &all[i].match;
+        struct errmsg why = {0};
+        enum err e;
+
+        if (!all[i].is_found)
+            continue;
+        e = match->is_file
+                ? remove_file(c, o, opts_arg(o, i), match->file.name_len, &why)
+                : remove_blob(c, o, match, &why);
+        if (e != ERR_OK)
+            cli_complain_about("rm", opts_arg(o, i), e, &why);
+        first = first != ERR_OK ? first : e;
+        continues = e != ERR_UNREACHABLE && !interrupt_seen();
+    }
+    free(all);
+    return first;
 }
 
 /* ---- options and help ---- */
 
 static const struct opt rm_options[] = {
     {"force", 'f', NULL, OPT_NOTHING,
-     "also remove tagged files, and their tags"},
-    {"name", 0, "NAME", OPT_NOTHING, "remove only this name of WHAT"},
+     "do not ask; with a hash, ignore what needs it"},
     {0},
 };
 
 const struct cmd remove_commands[] = {
     {.name = "rm",
      .synopsis = "WHAT...",
-     .summary = "remove files and folders from the node",
+     .summary = "delete files and folders",
      .help =
-         "Remove files and folders from the node. Without --force, the "
-         "command\n"
-         "refuses content that a tag, a folder, a document or an image needs.\n"
+         "A name deletes that file or folder in the whole cluster, and "
+         "revokes\n"
+         "its shares. If another member wrote it, the command asks first, and\n"
+         "without a terminal it needs --force. The content becomes cache, and\n"
+         "the command prints how to undo the deletion.\n"
          "\n"
-         "A file name removes only that name, and the content stays while\n"
-         "anything else needs it. With --force, the last name also removes\n"
-         "your tags. To choose among several versions of a name, run\n"
-         "`firn rm HASH --name NAME`.\n"
+         "A hash deletes the content itself from this node, with all its "
+         "names.\n"
+         "The command refuses content that a tag, a folder, a document or an\n"
+         "image needs. With --force, the tags are removed, and the folders "
+         "and\n"
+         "documents lose the content.\n"
          "\n"
-         "A hash or a tag deletes the content itself, with all its names. "
-         "With\n"
-         "--force, the folders and documents that need it lose it too.",
+         "A name that the cluster has never had removes this node's download\n"
+         "of that name, or the content of its tag.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -3,18 +3,101 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "cli/client/resolve.h"
-#include "cli/cmd/collections.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/get.h"
 #include "cli/cmd/home_relay.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
+#include "crypto/ticket.h"
 
 #define ID_DIGITS_MIN 8
+#define NAMES_BYTES 2400 /* of one request; proxies limit the length of a URL */
+
+/* ---- tickets ---- */
+
+void label_ticket(json_t *response, const char *name, uint64_t bytes)
+{
+    char text[TICKET_TEXT_SIZE];
+    struct ticket t;
+
+    if (strlen(name) > TICKET_NAME_MAX || strchr(name, '/') != NULL ||
+        ticket_parse(api_str(response, "ticket"), TICKET_BLOB, &t, NULL) !=
+            ERR_OK)
+        return;
+    snprintf(t.name, sizeof t.name, "%s", name);
+    t.bytes = bytes;
+    ticket_format(&t, text);
+    json_object_set_new(response, "ticket", json_string(text));
+}
+
+enum err shares_request(struct cli *c, const struct path *path,
+                        struct slice names, json_t **out, struct errmsg *em)
+{
+    char text[BASE64_SIZE(NAMES_BYTES)];
+    enum err e;
+
+    *out = NULL;
+    do {
+        size_t len = names.len < NAMES_BYTES ? names.len : NAMES_BYTES;
+        path_auto_t p = {0};
+
+        while (len > 0 && names.ptr[len - 1] != '\0')
+            len--;
+        path_copy(&p, path);
+        if (len > 0) {
+            base64_format(names.ptr, len, text);
+            path_query(&p, "files_b64", text);
+            names = (struct slice){names.ptr + len, names.len - len};
+        }
+        json_decref(*out);
+        *out = NULL;
+        e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    } while (e == ERR_OK && names.len > 0);
+    return e;
+}
+
+void shares_note(const struct cli *c, const json_t *response, const char *hash)
+{
+    cli_note_share(c, response, hash);
+    if (strcmp(api_str(response, "readers"), "anyone") == 0)
+        cli_note(c, "If the file is replaced, the node keeps this version "
+                    "until a week from now.");
+}
+
+bool shares_hint_is_open(const struct cli *c)
+{
+    json_auto_t *access = api_hint(c, "/api/v1/access");
+
+    return strcmp(api_str(access, "peers"), "anyone") == 0;
+}
 
 /* ---- firn ticket ---- */
+
+/* The ticket names this node, which may so far know only the name of the file. */
+static enum err fetch_file(struct cli *c, const struct opts *o,
+                           const struct resolved *file, struct errmsg *em)
+{
+    const struct fetch_params f = {.hash = file->hash,
+                                   .is_sequence = file->is_collection,
+                                   .keep = "cache",
+                                   .name = file->name,
+                                   .label = file->name};
+    json_auto_t *stored = NULL, *transfer = NULL;
+    path_auto_t p = {0};
+    enum err e;
+
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, file->hash);
+    path_fixed(&p, "/file");
+    e = api_find(c, path_text(&p), API_ABSENT("blob_not_found"), &stored, em);
+    if (e != ERR_OK || strcmp(api_str(stored, "state"), "complete") == 0)
+        return e;
+    return fetch_run(c, o, &f, &transfer, em);
+}
 
 static enum err print_ticket(const struct cli *c, const json_t *v)
 {
@@ -30,8 +113,11 @@ static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
     path_auto_t p = {0};
     struct resolved resolved;
     bool is_sequence;
-    enum err e = resolve_local(c, opts_arg(o, 0), &resolved, em);
+    char name[FILE_NAME_SIZE];
+    enum err e = resolve_stored(c, opts_arg(o, 0), &resolved, em);
 
+    if (e == ERR_OK && resolved.is_file)
+        e = fetch_file(c, o, &resolved, em);
     if (e != ERR_OK)
         return e;
     is_sequence = opts_has(o, "sequence") || resolved.is_collection;
@@ -40,7 +126,12 @@ static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
     path_fixed(&p, "/ticket");
     path_query(&p, "format", opts_has(o, "endpoint") ? "endpoint" : NULL);
     path_query(&p, "sequence", is_sequence ? "true" : NULL);
-    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    snprintf(name, sizeof name, "%.*s", (int)resolved.file.name_len,
+             opts_arg(o, 0));
+    e = shares_request(c, &p,
+                       (struct slice){(const uint8_t *)name,
+                                      resolved.is_file ? strlen(name) + 1 : 0},
+                       out, em);
     /* In a pipe the ticket has no name by default, because scripts rely on
      * `firn get` writing no file for it. */
     if (e == ERR_OK &&
@@ -48,7 +139,7 @@ static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
         label_ticket(*out, resolved.name, 0);
     if (e == ERR_OK) {
         home_relay_warn(c, api_str(*out, "ticket"));
-        cli_note_share(c, *out, resolved.hash);
+        shares_note(c, *out, resolved.hash);
     }
     return e;
 }
@@ -231,7 +322,10 @@ enum err shares_revoke(struct cli *c, const char *word, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     e = thing_call(c, &t, NULL, NULL, em);
-    if (e == ERR_OK && term_is_tty(stderr))
+    if (e == ERR_OK && shares_hint_is_open(c))
+        cli_warn("This node is open to all nodes, so a ticket works as long as "
+                 "the node has the content.");
+    else if (e == ERR_OK && term_is_tty(stderr))
         cli_note(c, "The share is revoked on this node. Other nodes that "
                     "have a copy apply their own access rules.");
     return e;
@@ -268,15 +362,15 @@ const struct cmd shares_commands[] = {
      .help =
          "Print a ticket with which another node can download WHAT from this\n"
          "node, using `firn get` or iroh 0.35. The command also creates a\n"
-         "share: anyone who has the ticket can download for a week,\n"
-         "or until `firn shares --revoke` revokes the share. Creating a\n"
-         "share requires the scope blobs:write; without that scope, the\n"
-         "ticket grants no access.\n"
+         "share: anyone who has the ticket can download for a week, even if\n"
+         "the file is replaced. `firn shares --revoke`, or `firn rm` of the\n"
+         "file, ends that. Creating a share requires the scope blobs:write;\n"
+         "without that scope, the ticket grants no access.\n"
          "\n"
-         "In all commands, WHAT is a complete hash, a tag, a file name, or\n"
-         "the first 8 or more digits of a hash. These interpretations are\n"
-         "tried in that order. If WHAT is ambiguous, the command lists the\n"
-         "matches and does nothing.",
+         "In all commands, WHAT is a complete hash or the name of a file. A\n"
+         "name that the cluster has never had can also be one of this node's\n"
+         "tags or downloads, or the first 8 or more digits of a hash. If WHAT\n"
+         "is ambiguous, the command lists the matches and does nothing.",
      .options = ticket_options,
      .min_args = 1,
      .max_args = 1,

@@ -342,7 +342,12 @@ static json_t *read_file(struct json_in *in, json_t *request, const char *file,
 {
     const char *name = json_in_text(in, "name");
     const char *tag = json_in_text(in, "tag");
+    const char *keep = json_in_text(in, "keep");
 
+    if (keep != NULL && (strcmp(keep, "cache") != 0 || tag != NULL))
+        json_in_refuse(in, "keep", "the value must be cache, without a tag");
+    if (keep != NULL)
+        request = json_put(request, "cached", json_true());
     if (name != NULL && !store_name_is_valid(name, strlen(name)))
         json_in_refuse(in, "name", "the value must be a file name");
     if (tag != NULL && !in->failed) {

@@ -230,7 +230,7 @@ static void on_downloaded(enum err e, const struct origin_result *r,
     snprintf(known(im)->etag, sizeof known(im)->etag, "%s", r->etag);
     set_note(im, r->note);
     origin_add_note(im->importer.shown->note, im->index_note);
-    if (is_image(im))
+    if (is_image(im) || im->request.is_cached)
         store_add_keep(r->add, STORE_KEEP_CACHE);
     im->is_busy = true;
     store_add_finish(r->add, NULL, NULL, on_added, im);

@@ -48,6 +48,7 @@ enum err import_request_parse(const char *text, struct import_request *out)
     rq.may_read_blobs = may_read_blobs;
     hash = json_string_value(json_object_get(rq.root, "hash"));
     rq.has_hash = hash != NULL && hash_parse(hash, &rq.hash) == ERR_OK;
+    rq.is_cached = json_is_true(json_object_get(rq.root, "cached"));
     rq.is_unpublished = json_is_false(json_object_get(rq.root, "publish"));
     rq.is_first_hand = rq.has_hash || rq.is_unpublished || *rq.keyring != '\0';
     *out = rq;

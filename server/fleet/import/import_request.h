@@ -30,6 +30,7 @@ struct import_request {
     bool is_listed_only; /* see struct host_policy */
     bool may_read_blobs; /* the caller may read every blob */
     const char *name;    /* of a plain file, or "" */
+    bool is_cached;      /* the plain file is stored as cache */
     /* The rest is set only for an image. */
     const char *image, *version;
     const char *format; /* that the file must have; "": any */

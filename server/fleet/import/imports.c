@@ -478,8 +478,9 @@ void import_start(struct imports *all, const char *request,
         e = describe(&im->request, &shown);
     if (e == ERR_OK) {
         /* An image is a cached file until it has been accepted. */
-        rq.keep =
-            *shown.image != '\0' ? TRANSFER_KEEP_CACHE : TRANSFER_KEEP_BLOBS;
+        rq.keep = *shown.image != '\0' || im->request.is_cached
+                      ? TRANSFER_KEEP_CACHE
+                      : TRANSFER_KEEP_BLOBS;
         rq.import = &shown;
         im->predecessor = claim_spool(all, request);
         im->started = done;
