@@ -13,7 +13,7 @@ import { until } from '../lib/wait.mjs';
 
 const table = readFileSync(new URL('../../../p2p/store/named/hold_kinds.h', import.meta.url), 'utf8');
 const KINDS = [...table.matchAll(/X\(\w+, "(\w+)"/g)].map(([, kind]) => kind);
-const ALLOW_RM = ['file', 'overlay', 'use', 'cache', 'doubt'];
+const ALLOW_RM = ['file', 'overlay', 'use', 'cache', 'doubt', 'share'];
 
 test('keep, rm and prune agree with the listed holds of every kind', async (t) => {
   const [a, b] = await Promise.all([1, 2].map(() => startWithNbd(t, { cluster: '', discovery: ['exchange'] })));
@@ -50,6 +50,7 @@ test('keep, rm and prune agree with the listed holds of every kind', async (t) =
       await until('the registration ends', async () => (await b.api('GET', '/overlays?name=doubt')).items.length === 0);
       await images('rm', ref);
     },
+    share: ({ hash }) => b.succeed(['ticket', hash]),
   };
   const reasons = { overlay: 'overlay', use: 'in_use', channel: 'channel', previous: 'previous', preload: 'preload' };
   assert.deepEqual(Object.keys(create), KINDS);
