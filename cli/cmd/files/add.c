@@ -287,6 +287,7 @@ static enum err add_folder(struct cli *c, struct added_path *a,
         snprintf(top, sizeof top, "%.*s", (int)name.len,
                  (const char *)name.ptr);
         choose_name(a, top);
+        a->change.kind = "folder";
         e = check_name(c, a, u.list.bytes, em);
     }
     if (e == ERR_OK && a->is_consumer && opts_has(a->o, "name"))

@@ -151,6 +151,7 @@ enum err file_check(struct cli *c, struct file_change *f, uint64_t size,
 
     start_path(f, &p);
     path_query(&p, "dry_run", "true");
+    add_query(&p, "kind", f->kind);
     e = send_change(c, f, "PUT", &p, &response, em);
     *is_consumer = api_is_absent(c, e, API_ABSENT("cluster_consumer"), em);
     if (!is_foreign_refusal(c))
