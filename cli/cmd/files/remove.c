@@ -283,6 +283,31 @@ static enum err remove_file(struct cli *c, const struct opts *o,
 
 /* ---- the command ---- */
 
+/* A consumer's blobs do not belong to the cluster's names. On a full member, repeating the command must
+ * not delete the content that its undo needs. `em` has the message for the deleted name. */
+static enum err resolve_deleted(struct cli *c, const char *word,
+                                struct resolved *out, struct errmsg *em)
+{
+    struct file_change f = {.name = out->name, .consent = CONSENT_FORCED};
+    struct errmsg why = {0};
+    bool is_consumer = false;
+    enum err e = resolve_on_node(c, word, out, &why);
+
+    if (e == ERR_NOT_FOUND || (e == ERR_OK && !out->is_file_name))
+        return ERR_NOT_FOUND;
+    if (e == ERR_OK)
+        e = file_check(c, &f, 0, &is_consumer, &why);
+    if (e != ERR_OK || is_consumer) {
+        *em = why;
+        return e;
+    }
+    err_append(em,
+               "\nThis node still has a blob of that name, which `firn rm "
+               "%.*s` deletes.",
+               FILE_HASH_DIGITS, out->hash);
+    return ERR_NOT_FOUND;
+}
+
 static enum err resolve_argument(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em)
 {
@@ -293,6 +318,8 @@ static enum err resolve_argument(struct cli *c, const char *word,
     if (text_is_hash(word))
         return resolve_hash(c, word, out, em);
     e = resolve_word(c, word, &how, out, em);
+    if (out->is_deleted)
+        return resolve_deleted(c, word, out, em);
     if (out->is_unknown)
         (void)resolve_hint_similar(c, word, &how, em);
     if (e != ERR_OK || !out->is_file ||

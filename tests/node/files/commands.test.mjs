@@ -243,6 +243,7 @@ test('the commands that change files', async (t) => {
     await guest.stopAndRestart({ samePort: true });
     await guest.succeed(['prune']);
     assert.equal(await read(bob, ticket), 'first');
+    await bob.succeed(['prune']);
     await guest.succeed(['access', 'members']);
     assert.deepEqual([await sharesOf(guest), await consumer.canFetch(guest, hash)], [[], false]);
     await guest.succeed(['rm', 'open']);

@@ -11,7 +11,6 @@ export const REGRESSIONS = {
   'publish app notes (with an empty key)': { 'GET /configs/app/revisions': ERROR },
   'cluster new --if-needed': { 'GET /cluster': ERROR },
   'cluster leave --stay-closed (an image has no other replica)': { 'GET /cluster': ERROR, 'GET /cluster/members/$atlas/drain': ERROR },
-  'rm motd (the content has two names)': { 'GET /blobs/ID/status': ERROR, 'GET /blobs/ID/status #2': ['502'] },
   'config set log.level=debug': { 'GET /node': ERROR },
 
   // Another server's response was taken for the node's.

@@ -25,6 +25,7 @@ function describeValue({ key, value, ttl_s: ttl }) {
 
 /** For each path of the API, a function that turns its response into facts. `get` reads a further path. */
 const VIEWS = {
+  '/files?local=true': each('name hash kind mode file_name'),
   '/files?here=true': ({ items }) => items.filter((file) => !file.tags.some(isReserved)).map((file) => pick(file, 'hash cached')),
   '/blobs': ({ items }) => items.flatMap(({ hash, names }) => (names ?? []).map((name) => `${name} ${hash}`)),
   '/tags': ({ items }) => items.filter(({ name }) => !isReserved(name)).map((tag) => pick(tag, 'name hash')),
