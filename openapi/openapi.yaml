@@ -1597,6 +1597,14 @@ paths:
         - {name: mtime, in: query, description: The modification time., schema: {type: string, format: date-time}}
         - {name: file_name, in: query, description: "The name that `firn get` and browsers give the file, instead of the last segment of the name.", schema: {type: string, maxLength: 255}}
         - {$ref: "#/components/parameters/OnlyOwn"}
+        - name: wait
+          in: query
+          description: |
+            After the write, wait up to this many seconds until `files.copies` members keep the file, or
+            all permanent full members if the cluster has fewer. An ephemeral member always waits, by
+            default for an hour. After `424` (`copies_refused`) and `504` (`copies_pending`), the file is
+            written nevertheless, and the problem has `file` and `copies`.
+          schema: {type: number, minimum: 0, maximum: 3600}
         - name: dry_run
           in: query
           description: |
@@ -1624,7 +1632,9 @@ paths:
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
@@ -9820,6 +9830,7 @@ components:
         previous:
           description: The version that was replaced.
           anyOf: [{$ref: "#/components/schemas/FileEntry"}, {type: "null"}]
+        copies: {type: integer, minimum: 0, description: "After a wait: the members that have confirmed a copy, including this one if it is permanent."}
         created: {type: boolean, description: "For a file in the body: this node did not have the content."}
         skipped_count: {type: integer, format: int64, minimum: 0, description: "For `format=tar`, as for `putCollection`."}
         skipped:
@@ -11535,7 +11546,8 @@ components:
           deprecated: true
           description: No problem has this field.
           items: {$ref: "#/components/schemas/DocKeyName"}
-        file: {$ref: "#/components/schemas/FileEntry", description: "The current version, for `foreign_file`."}
+        file: {$ref: "#/components/schemas/FileEntry", description: "The current version, for `foreign_file`, `copies_refused` and `copies_pending`."}
+        copies: {type: integer, minimum: 0, description: "The confirmed copies, for `copies_refused` and `copies_pending`."}
         key: {type: string, description: The key of the failed condition of a transaction.}
         revision: {type: integer, format: int64, description: "The current revision of `key`, or 0 if it does not exist."}
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
@@ -11615,6 +11627,8 @@ components:
         - list_unavailable
         - file_clock
         - file_unavailable
+        - copies_refused
+        - copies_pending
         - service_not_found
         - token_not_found
         - cluster_not_found

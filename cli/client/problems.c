@@ -72,6 +72,11 @@ static const struct advice {
      "Correct the wrong clock; `firn doctor` checks the clocks."},
     {"file_unavailable", SHOW,
      "Start a member that has a copy, or add the file again."},
+    {"copies_refused", SHOW,
+     "Keep this node running. The copies follow when another member is online "
+     "and has space; `firn doctor` checks the members."},
+    {"copies_pending", SHOW,
+     "Keep this node running. To continue waiting, run the command again."},
     {"tag_not_found", HIDE, "`firn tags` lists the tags."},
     {"image_not_found", SHOW, "`firn images ls` lists the images."},
     {"image_exists", HIDE,

@@ -287,7 +287,7 @@ groups:
           count by (job, cluster, code) ((
             firn_findings{code=~"no_full_member|member_(stalled|full|open)|members_outdated|anonymous_tokens"}
             or firn_findings{code=~"peer_cloned|service_offline|image_conflict|credential_expiring"}
-            or firn_findings{code=~"replica_(failed|refused)|follower_(stopped|outdated)"}
+            or firn_findings{code=~"replica_(failed|refused)|follower_(stopped|outdated)|files_short_of_copies"}
             or firn_findings{code=~"keys_(ahead|differ|discarded|replaced)"}
             or firn_findings{code="members_offline"}
               unless on (job, cluster) ALERTS{alertname=~"FirnNodeDown|FirnMemberOffline"}) > 0)

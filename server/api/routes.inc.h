@@ -123,7 +123,7 @@ ROUTE("GET", V1 "/files/{+name}", "getFile",
       .node = {NODE_IN_QUERY, NAMES_OF_MEMBERS, "owner"})
 /* Forwarded writes: a file cannot pass for a signed image; see image_hides_blob(). */
 ROUTE_IF("PUT", V1 "/files/{+name}", "putFile",
-         "format times hash kind mode mtime file_name only_own dry_run",
+         "format times hash kind mode mtime file_name only_own dry_run wait",
          BODY_UPLOAD, SCOPE_BLOBS_WRITE, handle_file_put,
          .forwarded = WRITE_ALLOWED, .consumer_cannot = "change files")
 ROUTE_IF("DELETE", V1 "/files/{+name}", "deleteFile", "only_own", BODY_NONE,

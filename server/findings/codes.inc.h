@@ -352,6 +352,11 @@ FINDING(IMAGES_UNREADABLE, "images_unreadable", SEVERITY_ERROR, "images",
         "Some versions have no replica online",
         "Start the offline nodes, or add the files again.", .cli = COPIES,
         .page = "images", .component = "images", .scope = SCOPE_IMAGES_READ)
+FINDING(FILES_SHORT_OF_COPIES, "files_short_of_copies", SEVERITY_WARNING,
+        "files", "Some files have too few copies",
+        "Start or remove offline members, free space on the others, or lower "
+        "files.copies.",
+        .page = "nodes", .scope = SCOPE_BLOBS_READ)
 FINDING(IMAGES_UNDERREPLICATED, "images_underreplicated", SEVERITY_WARNING,
         "images", "Some versions have too few replicas",
         "Start or add nodes, free disk space, or lower the number of replicas.",

@@ -1,4 +1,5 @@
-/* The checks of images, rollouts, drains, configurations, services and signatures. */
+/* The checks of files, images, rollouts, drains, configurations, services and signatures. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include "server/daemon.h"
 #include "server/findings/findings.h"
 #include "server/fleet/configurations/replicas.h"
+#include "server/fleet/files/file_copies.h"
 #include "server/fleet/holds/loss.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/modules.h"
@@ -630,10 +632,54 @@ static void check_config_expiry(struct findings *f, const struct configs *k)
     }
 }
 
+/* Each member counts only the names for which it has a row. */
+static void check_file_copies(struct findings *f, const struct file_copies *k)
+{
+    static const struct {
+        const char *cause, *remedy;
+    } texts[] = {
+        [RISK_NO_SOURCE] = {"no online member has its current version",
+                            "Start the member that wrote the file. If that "
+                            "member is lost, add the file again, or restore "
+                            "its former version."},
+        [RISK_DAMAGED] = {"this node's copy is damaged or deleted, and no "
+                          "online member has another",
+                          "Start a member that has a copy, add the file "
+                          "again, or delete it."},
+        [RISK_NO_SPACE] = {"the other members lack space",
+                           "A member takes a copy only if a fifth of its "
+                           "store stays free. Free space, raise store.quota, "
+                           "add a member, or lower files.copies."},
+        [RISK_FAILED] = {"the other members cannot fetch it",
+                         "Read the failed transfers of the other members, and "
+                         "check access.peers on this node."},
+        [RISK_OFFLINE] = {"the other members are offline or do not respond",
+                          "Start or upgrade those members, remove them from "
+                          "the cluster, or lower files.copies."},
+        [RISK_NO_NODE] = {"no other member takes it",
+                          "Add a permanent member, end a drain, or check the "
+                          "clocks and the disks of the members."}};
+    struct errmsg more = {0};
+    struct copy_shortage s;
+
+    file_copies_get_shortage(k, &s);
+    if (s.names == 0)
+        return;
+    assert(s.cause != RISK_COPYING);
+    if (s.names > 1)
+        err_set(&more, " (%" PRIu64 " files have too few copies)", s.names);
+    finding_set(findings_add(f, FINDING_FILES_SHORT_OF_COPIES, NULL,
+                             "%s has too few copies, because %s%s",
+                             manifest_show(slice_of_string(s.example)).text,
+                             texts[s.cause].cause, more.text),
+                "remedy", "%s", texts[s.cause].remedy);
+}
+
 void check_content(struct findings *f)
 {
     struct daemon *d = f->stats.job.daemon;
 
+    check_file_copies(f, d->fleet->file_copies);
     check_conflicts(f, d->fleet->images);
     check_doubts(f, d->fleet->images);
     check_rollouts(f, d->fleet->rollouts);

@@ -93,6 +93,14 @@
     X(FILE_UNAVAILABLE, "file_unavailable", 503, true,                         \
       "No reachable member has the content of the file",                       \
       "Start a member that has a copy, or write the file again.")              \
+    X(COPIES_REFUSED, "copies_refused", 424, false,                            \
+      "The file is stored, but too few members take a copy",                   \
+      "Keep this node running. Start the offline members, or free space on "   \
+      "them; the copies then follow automatically.")                           \
+    X(COPIES_PENDING, "copies_pending", 504, true,                             \
+      "The file is stored, but its copies are not complete yet",               \
+      "Keep this node running. To continue waiting, repeat the request, or "   \
+      "send only its `hash`.")                                                 \
     X(TAG_NOT_FOUND, "tag_not_found", 404, false, "The tag does not exist",    \
       "GET /api/v1/tags lists all tags.")                                      \
     X(IMAGE_NOT_FOUND, "image_not_found", 404, false,                          \

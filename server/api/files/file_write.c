@@ -6,7 +6,8 @@
  *     DELETE   -----------------------------------------------------------> write_entry()
  *
  * Only write_entry() changes the list, so every earlier failure leaves the previous version current. The
- * check predicts a refusal before a long transfer; the transaction of the write decides. */
+ * check predicts a refusal before a long transfer; the transaction of the write decides. A wait for the
+ * copies follows the write, so its failure leaves the new version current. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,8 @@
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/files/files.h"
+#include "server/fleet/files/file_copies.h"
+#include "server/fleet/modules.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/membership.h"
@@ -29,6 +32,7 @@
 
 /* A body of this size costs less than a second query of the members. */
 #define UNCHECKED_BYTES (1u << 20)
+#define COPIES_WAIT_MAX_S 3600
 
 enum wanted_kind { WANTS_ANY, WANTS_FILE, WANTS_FOLDER };
 
@@ -36,6 +40,8 @@ struct file_write_job {
     struct upload_job upload; /* without a body, only its `job` is used */
     struct file_put put;      /* its entry begins with the request's values */
     bool only_own;
+    uint64_t wait_ms; /* for the copies; 0: the request has none */
+    struct copies_wait copies;
     enum wanted_kind kind;
     struct file_entry
         content; /* its hash is that of `hash=`, or of the collection of a tar */
@@ -57,6 +63,9 @@ struct file_write_job {
     struct file_item item;        /* as written */
     struct file_item previous;    /* after ERR_EXISTS, the foreign file */
     bool has_source, is_sequence; /* as the peers have reported it */
+    bool has_waited;
+    enum err copies_err;
+    size_t copies_confirmed, copies_needed;
 };
 
 /* ---- on the loop: the rules ---------------------------------------------------*/
@@ -122,6 +131,37 @@ static void end_protection(const struct file_write_job *w, enum err e)
         store_end_protection(w->upload.job.node->store, &w->given, NULL, NULL);
 }
 
+static void on_copies(struct copies_wait *wait, enum err e)
+{
+    struct file_write_job *w = LIST_ENTRY(wait, struct file_write_job, copies);
+
+    if (job_is_open(&w->upload.job)) {
+        w->has_waited = true;
+        w->copies_err = e;
+        w->copies_confirmed = wait->waiter.confirmed;
+        w->copies_needed = wait->waiter.needed;
+    }
+    job_finish(&w->upload.job, ERR_OK);
+}
+
+/* Returns false if the request does not wait. */
+static bool wait_for_copies(struct file_write_job *w)
+{
+    struct http_job *job = &w->upload.job;
+    struct file_copies *copies = job->daemon->fleet->file_copies;
+
+    if (copies == NULL || w->put.entry.kind == FILE_DELETED ||
+        (w->wait_ms == 0 && !file_copies_must_wait(copies)))
+        return false;
+    job_clear_timeout(job);
+    w->copies.done = on_copies;
+    file_copies_wait(copies, &w->put.entry,
+                     w->wait_ms != 0 ? w->wait_ms
+                                     : COPIES_WAIT_MAX_S * UINT64_C(1000),
+                     &w->copies);
+    return true;
+}
+
 static void on_written(enum err e, const struct errmsg *em, void *arg)
 {
     struct file_write_job *w = arg;
@@ -145,7 +185,8 @@ static void on_written(enum err e, const struct errmsg *em, void *arg)
             etag_of(previous->kind != FILE_DELETED ? previous : NULL, etag));
     file_item_set(&w->item, job->node, &w->put.entry);
     file_item_set(&w->previous, job->node, previous);
-    finish_explained(w, e, em);
+    if (e != ERR_OK || !wait_for_copies(w))
+        finish_explained(w, e, em);
 }
 
 static void write_entry(struct file_write_job *w)
@@ -439,6 +480,7 @@ static bool read_request(struct call *c, struct file_write_job *w)
 
     return read_name(c, w->put.entry.name) && read_metadata(c, &w->put.entry) &&
            read_flag(c, "only_own", &w->only_own) && read_kind(c, &w->kind) &&
+           read_seconds(c, "wait", 0, COPIES_WAIT_MAX_S, &w->wait_ms) &&
            (hash == NULL || read_hash(c, hash, &w->given));
 }
 
@@ -480,6 +522,23 @@ static void reply_refusal(struct call *c)
         reply_file_list_err(c);
 }
 
+static void reply_too_few_copies(struct call *c)
+{
+    const struct file_write_job *w = c->job;
+    const bool is_refused = w->copies_err == ERR_REFUSED;
+
+    reply_problem_with(
+        c, is_refused ? PROBLEM_COPIES_REFUSED : PROBLEM_COPIES_PENDING,
+        json_pack("{s:o, s:o}", "file", json_file_item(&w->item), "copies",
+                  json_u64(w->copies_confirmed)),
+        "%s is stored, but has only %zu of %zu copies on permanent members. %s",
+        manifest_show(slice_of_string(w->item.entry.name)).text,
+        w->copies_confirmed, w->copies_needed,
+        is_refused ? "The other members are offline, lack space, or cannot "
+                     "fetch it."
+                   : "The copying continues.");
+}
+
 static void reply_written(struct call *c)
 {
     const struct file_write_job *w = c->job;
@@ -491,11 +550,17 @@ static void reply_written(struct call *c)
         reply_refusal(c);
         return;
     }
+    if (w->copies_err != ERR_OK) {
+        reply_too_few_copies(c);
+        return;
+    }
     is_new = w->previous.entry.kind == FILE_DELETED;
     v = json_put(json_file_item(&w->item), "previous",
                  is_new ? json_null() : json_file_item(&w->previous));
     if (w->upload.then != NULL)
         v = json_put(v, "created", json_boolean(w->upload.added.created));
+    if (w->has_waited)
+        v = json_put(v, "copies", json_u64(w->copies_confirmed));
     if (w->tar != NULL)
         v = tar_put_skipped(v, w->tar);
     reply_json(c, is_new ? 201 : 200, v);

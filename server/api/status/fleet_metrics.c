@@ -61,8 +61,35 @@ static void count_rollouts(struct fleet_metrics *f, const struct rollouts *r)
 
 void fleet_metrics_read(struct fleet_metrics *f, struct daemon *d)
 {
+    f->files = store_files_totals(d->node->store);
+    f->file_copies = file_copies_get_stats(d->fleet->file_copies);
     count_configs(f, d);
     count_rollouts(f, d->fleet->rollouts);
+}
+
+/* ---- files --------------------------------------------------------------*/
+
+void fleet_metrics_add_files(struct metrics *m, const struct fleet_metrics *f)
+{
+    metrics_gauge(m, "firn_files",
+                  "Names in this node's list of the cluster's files.",
+                  f->files.names);
+    metrics_gauge(m, "firn_file_copies",
+                  "Files of which this node keeps a version.", f->files.rows);
+    metrics_gauge(m, "firn_files_short_of_copies",
+                  "Files of which this node keeps a version, and for which too "
+                  "few members take a copy.",
+                  f->file_copies.short_of_copies);
+    metrics_gauge(m, "firn_file_checks",
+                  "Files whose copies this node is checking or waiting for.",
+                  f->file_copies.checking);
+    metrics_counter(m, "firn_file_copies_taken_total",
+                    "Copies that this node has taken from other members.",
+                    f->file_copies.taken);
+    metrics_counter(
+        m, "firn_file_copies_released_total",
+        "Copies that became cached files because other members keep the file.",
+        f->file_copies.released);
 }
 
 /* ---- images -------------------------------------------------------------*/

@@ -1,4 +1,4 @@
-/* The metrics of the fleet: images, consistent keys, configurations and rollouts. The rules for names
+/* The metrics of the fleet: files, images, consistent keys, configurations and rollouts. The rules for names
  * and labels are those of metrics.c.
  *
  * Thread: the loop takes the snapshot, and an HTTP thread writes the text. */
@@ -7,12 +7,15 @@
 #include "server/api/status/metrics_text.h"
 #include "server/findings/findings.h"
 #include "server/fleet/configurations/followers.h"
+#include "server/fleet/files/file_copies.h"
 #include "server/fleet/rollout/monitor.h"
 
 #define METRICS_STUCK_MAX 32
 
 /* The part of the snapshot that struct stats_job lacks. */
 struct fleet_metrics {
+    struct file_totals files;
+    struct file_copies_stats file_copies;
     uint64_t configs, short_configs, config_failures;
     struct config_follower_counts followers;
     uint64_t rollouts[ROLLOUT_STATES];
@@ -30,6 +33,7 @@ void fleet_metrics_read(struct fleet_metrics *f, struct daemon *d);
 
 /* [any] Write the families of one subject. Without `shows_names`, no label names an image or a
  * configuration. */
+void fleet_metrics_add_files(struct metrics *m, const struct fleet_metrics *f);
 void fleet_metrics_add_images(struct metrics *m, const struct stats_job *s,
                               bool shows_names);
 void fleet_metrics_add_keys(struct metrics *m, const struct stats_job *s);

@@ -1071,6 +1071,7 @@ static void answered(struct call *c)
                   job->failed_import_ms / 1000);
     add_limits(&m, &s->limits);
     metrics_docs(&m, &s->docs);
+    fleet_metrics_add_files(&m, &job->fleet);
     fleet_metrics_add_images(&m, s, shows_names);
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);

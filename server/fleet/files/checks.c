@@ -867,7 +867,6 @@ void checks_get_shortage(const struct copy_checks *k, uint64_t now_ms,
     const struct copy_check *c;
 
     *out = k->latest;
-    out->needed = order_needed(k);
     out->names = now_ms - k->short_ms >= STUCK_MS
                      ? k->short_len + max_u64(k->dropped, k->dropped_before)
                      : 0;

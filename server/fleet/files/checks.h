@@ -176,7 +176,6 @@ void checks_audit(struct copy_checks *k, struct copy_audit *a);
 struct copy_shortage {
     uint64_t
         names; /* among this node's rows, for which too few members take a copy */
-    size_t needed;        /* copies */
     enum copy_risk cause; /* of the example */
     char example[FILE_NAME_SIZE];
 };

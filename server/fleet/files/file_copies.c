@@ -153,18 +153,20 @@ void file_copies_tick(struct file_copies *k)
 
 /* ---- waiting ------------------------------------------------------------------------------*/
 
-void file_copies_cancel_wait(struct copies_wait *w)
+bool file_copies_must_wait(const struct file_copies *k)
 {
-    checks_cancel_wait(&w->waiter);
-    timer_free(w->timer);
-    w->timer = NULL;
+    const struct node *n = k->cfg.node;
+    const struct cluster_member *self = node_find_member(n, &n->key.id);
+
+    return self != NULL && self->is_ephemeral;
 }
 
 static void end_wait(struct copy_waiter *waiter, enum err e)
 {
     struct copies_wait *w = LIST_ENTRY(waiter, struct copies_wait, waiter);
 
-    file_copies_cancel_wait(w);
+    checks_cancel_wait(waiter);
+    timer_free(w->timer);
     w->done(w, e);
 }
 
@@ -180,7 +182,6 @@ void file_copies_wait(struct file_copies *k, const struct file_entry *entry,
 {
     w->waiter =
         (struct copy_waiter){.version = entry->version, .done = end_wait};
-    w->timer = NULL;
     if (timer_new(k->cfg.node->loop, on_wait_timeout, &w->waiter, &w->timer) !=
         ERR_OK) {
         w->done(w, ERR_NOMEM);

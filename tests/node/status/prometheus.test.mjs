@@ -54,7 +54,7 @@ const ALERTS_BY_CODE = {
   ...Object.fromEntries(['no_full_member', 'member_stalled', 'member_full', 'member_open', 'members_offline',
     'members_outdated', 'anonymous_tokens', 'peer_cloned', 'service_offline', 'credential_expiring',
     'image_conflict', 'replica_failed', 'replica_refused', 'follower_stopped', 'follower_outdated',
-    'keys_ahead', 'keys_differ', 'keys_discarded', 'keys_replaced',
+    'keys_ahead', 'keys_differ', 'keys_discarded', 'keys_replaced', 'files_short_of_copies',
   ].map((code) => [code, ['ClusterWarning']])),
 };
 

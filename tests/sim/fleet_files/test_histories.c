@@ -37,10 +37,10 @@ static void write_name(struct sim_node *n, unsigned name, unsigned content)
     {
         if (reaches(n, m))
             entry.version =
-                max_u64(entry.version, m->disk.entries[name].version + NODES);
+                max_u64(entry.version, m->disk.entries[name].version + 1000);
     }
-    entry.version +=
-        n->index - entry.version % NODES; /* the writer breaks ties */
+    /* The model has no marks to break a tie. */
+    entry.version = entry.version / 1000 * 1000 + w->writes++ % 1000;
     if (n->is_full || entry.version > wall_ms(n) * 1000 + FILE_DRIFT_US)
         return;
     TRACE(w, "n%u writes %s: content %u", n->index, name_of(name), content);
@@ -76,10 +76,13 @@ static void end_audit(struct copy_audit *a, enum err e)
     struct sim_node *n = LIST_ENTRY(a, struct sim_node, audit);
 
     n->is_auditing = false;
-    n->is_drained = e == ERR_OK && a->is_draining;
+    n->is_drained = e == ERR_OK && n->drains_since_audit;
     for (unsigned name = 0; e == ERR_OK && name < NAMES; name++) {
         n->is_drained &= !n->is_at_risk[name];
-        if (n->audited[name].version != 0 && !n->is_at_risk[name])
+        /* Unless this node drains, another one may since have released in reliance on it. */
+        if (n->audited[name].version != 0 && !n->is_at_risk[name] &&
+            (n->drains_since_audit ||
+             n->world->released_ms[name] < n->audit_ms))
             require(n->world,
                     has_copies(n->world, name, &n->audited[name], n, 1),
                     "a loss report omits only files with another copy");
@@ -96,6 +99,8 @@ static void start_audit(struct sim_node *n)
                                                    : (struct sim_entry){0};
     }
     n->is_auditing = true;
+    n->audit_ms = n->world->now_ms;
+    n->drains_since_audit = n->is_draining;
     n->audit = (struct copy_audit){n->is_draining, note_risk, end_audit};
     update_view(n);
     checks_audit(n->checks, &n->audit);
@@ -159,6 +164,7 @@ static void change_membership(struct sim_world *w, struct sim_node *n)
     } else {
         TRACE(w, "n%u drains: %d", n->index, !n->is_draining);
         n->is_draining = !n->is_draining;
+        n->drains_since_audit = n->is_drained = false;
     }
 }
 
@@ -200,7 +206,7 @@ static void draw_event(struct sim_world *w)
         start_audit(n);
     } else if (kind < 93) {
         w->copies = w->least_copies + draw(w, 2);
-    } else {
+    } else if (w->has_confusion) {
         confuse_orders(w);
     }
 }
@@ -356,6 +362,8 @@ static const char *run_history(uint64_t seed, enum sim_fault fault,
         .random = seed, .now_ms = 1, .fault = fault, .is_traced = is_traced};
     list_init(&w->events);
     w->copies = w->least_copies = draw(w, 4) == 0 ? 1 + 2 * draw(w, 2) : 2;
+    /* The end of a confusion makes every node sweep, which would hide a missing trigger. */
+    w->has_confusion = draw(w, 2) == 0;
     w->latency_ms = UINT64_C(4) << draw(w, 8);
     pause_ms = UINT64_C(1000) << draw(w, 4);
     EACH_NODE(w, n)

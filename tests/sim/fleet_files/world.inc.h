@@ -67,7 +67,8 @@ struct sim_node {
     uint64_t lost_ms[NAMES]; /* when a failure has taken its copy */
     struct sim_wait wait;
     struct copy_audit audit;
-    bool is_auditing, is_drained;
+    uint64_t audit_ms;
+    bool is_auditing, drains_since_audit, is_drained;
     bool is_at_risk[NAMES];
     struct sim_entry audited[NAMES];
 };
@@ -104,13 +105,14 @@ static uint64_t counts[COUNTS];
 struct sim_world {
     uint64_t random, now_ms;
     enum sim_fault fault;
-    bool is_traced, is_healed;
+    bool is_traced, is_healed, has_confusion;
     const char *violation;
     struct sim_node nodes[NODES];
     struct list events; /* by time */
     size_t copies;
     size_t least_copies; /* of all values so far */
-    uint64_t latency_ms;
+    uint64_t latency_ms, writes;
+    uint64_t released_ms[NAMES];
 };
 
 #define EACH_NODE(w, n)                                                        \
@@ -338,6 +340,7 @@ static enum err commit_release(const struct sim_event *e)
         return ERR_MISMATCH;
     TRACE(w, "n%u releases %s", n->index, name_of(e->name));
     counts[COUNT_RELEASES]++;
+    w->released_ms[e->name] = w->now_ms;
     n->disk.rows[e->name] = 0;
     require(w, has_copies(w, e->name, &e->entry, n, w->least_copies),
             "a release leaves files.copies copies");
