@@ -9,6 +9,12 @@ const ROUTINE_SECONDS = 30;
 /** The options of --snapshots: one round, which ends once it has drawn these steps. */
 const SNAPSHOT_ROUND = { round: 1, steps: 0, rate: Infinity, fileSystems: [], required: ['images add', 'images promote',
   'publish', 'take snapshots', 'kv set', 'return all members to snapshots', 'return to snapshots'] };
+/** The options of --files: one round, with only the steps of files and the faults. */
+const FILES_ROUND = { round: 1, nodes: 4, steps: Infinity, rate: Infinity, fileSystems: [],
+  required: ['PUT /files', 'slow second copy', 'add identical', 'backup', 'partition', 'kill a node', 'restore', 'cluster drain'],
+  kinds: ['PUT /files?wait', 'PUT /files?hash', 'GET /files/NAME', 'GET /files', 'DELETE /files', 'add', 'add --wait', 'add --tag',
+    'send', 'get', 'get --delete', 'ls', 'rm', 'untag', 'upload with keep=tag', 'prune', 'prune --untagged', 'stop a node',
+    'pause a node', 'cluster join', 'cluster drain --undo', 'cluster remove', 'cluster demote', 'lose a machine'] };
 
 const { values } = parseArgs({
   options: {
@@ -24,6 +30,7 @@ const { values } = parseArgs({
     rate: { type: 'string' },
     timeout: { type: 'string', default: '120' },
     snapshots: { type: 'boolean' },
+    files: { type: 'boolean' },
     continue: { type: 'boolean' },
     verbose: { type: 'boolean' },
   },
@@ -31,7 +38,7 @@ const { values } = parseArgs({
 const [seed, seconds, timeout] = [values.seed, values.seconds, values.timeout].map(Number);
 const [round, nodes, rate] = [values.round, values.nodes, values.rate].map((value) => value && Number(value));
 const fileSystems = values.disks === 'none' ? [] : values.disks.split(',');
-const only = round || values.snapshots ? 'model' : values.only;
+const only = round || values.snapshots || values.files ? 'model' : values.only;
 process.env.FIRND = join(resolve(values.build), 'firnd');
 process.env.FIRN = join(resolve(values.build), 'firn');
 
@@ -57,7 +64,7 @@ async function model() {
   const result = await scoped((scope) => liveThroughRounds(scope, seed, seconds,
     { round, nodes, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose, required: values.prefer?.split(','),
       kinds: values.steps?.split(','), fileSystems, onFailure: values.continue ? print : undefined,
-      ...values.snapshots && SNAPSHOT_ROUND }));
+      ...values.snapshots && SNAPSHOT_ROUND, ...values.files && FILES_ROUND }));
   if (!result) return 2;
   const { counts, failures } = result;
   if (!values.continue) failures.forEach(print);

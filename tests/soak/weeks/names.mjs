@@ -20,10 +20,12 @@ export class Names {
     return pick(this.random, this.site.hosts);
   }
 
+  /** Returns the writer. */
   async #store(path) {
     const [from, to] = [this.#host(), this.#host()];
-    await this.site.firn(from, ...from === to ? ['add'] : ['send', '--to', to.name], path);
+    await this.site.firn(from, ...from === to ? ['add'] : ['send', '--to', to.name], '--force', path);
     this.site.count(from === to ? 'added names' : 'sent names');
+    return from;
   }
 
   async work() {
@@ -33,18 +35,20 @@ export class Names {
     this.#notes.push(notes);
     this.#reports = edited(random, this.#reports, 300_000);
     const dir = writeFiles(site.folder(), { 'notes.txt': notes });
-    await this.#store(join(dir, 'notes.txt'));
+    const writer = await this.#store(join(dir, 'notes.txt'));
     await this.#store(writeFiles(join(dir, 'reports'), this.#reports));
     rmSync(dir, { recursive: true });
 
-    // During a fault, a member may write older content, but not without a warning.
+    // A write is invisible while only the node with the fault knows it.
     const reader = this.#host();
-    const { err } = await site.firn(reader, 'get', 'notes.txt', '-o', `${dir}.txt`, '--force');
+    const mayBeInvisible = () => site.victim === writer || site.victim === reader;
+    const wasInvisible = mayBeInvisible();
+    await site.firn(reader, 'get', 'notes.txt', '-o', `${dir}.txt`, '--force');
     const received = readFileSync(`${dir}.txt`);
     if (received.equals(notes)) return;
-    assert.match(err, /warning/, `${reader.name} wrote an old notes.txt without a warning`);
+    assert.ok(wasInvisible || mayBeInvisible(), `${reader.name} wrote an old notes.txt, although ${writer.name} responded`);
     assert.ok(this.#notes.some((old) => old.equals(received)));
-    site.count('warnings of old content');
+    site.count('reads of old content');
   }
 
   async check() {

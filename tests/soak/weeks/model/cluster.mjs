@@ -195,10 +195,27 @@ export class Cluster {
    * kill the command after this time, which is not a failure. `despiteOutage`: it must also succeed
    * during the outage, if its node has a leader.
    */
-  async run(node, args, { mayFail = false, despiteOutage = false, interruptMs, input } = {}) {
+  run(node, args, { interruptMs, input, ...options } = {}) {
+    return this.#judge(node, () => this.#firn(node, args, interruptMs, input), options);
+  }
+
+  /** Like run(), for a REST request. Adds `isOk`, `text` and `summary` to the response. */
+  request(node, method, path, { body, ...options } = {}) {
+    return this.#judge(node, async () => {
+      const response = await node.call(method, `/api/v1${path}`, { body }).catch((error) => {
+        if (error.code !== 'ECONNRESET') throw new Violation(6, 'a request gets no response', `${node.name}: ${method} ${path}: ${error}`);
+        return { status: 0, body: { detail: 'the node has aborted the response' } };
+      });
+      const isOk = response.status >= 200 && response.status < 300;
+      const text = isOk ? '' : `${response.body.code} ${response.body.detail}`;
+      return { ...response, isOk, text, summary: `${node.name}: ${method} ${path} -> ${response.status} ${text || (response.body.hash?.slice(0, 10) ?? '')}` };
+    }, options);
+  }
+
+  async #judge(node, attempt, { mayFail = false, despiteOutage = false }) {
     const isStrict = (this.isHealthy || despiteOutage) && mayFail !== true;
     const term = isStrict && await this.#stableTerm(node);
-    const done = await this.#firn(node, args, interruptMs, input);
+    const done = await attempt();
     this.note(done.summary);
     if (isStrict && done.isOk) this.count('required successes');
     if (!isStrict || done.isOk || done.signal || (mayFail && mayFail(done)) || (node.quota > 0 && lacksSpace(done)))

@@ -10,12 +10,12 @@ import { Cluster } from './cluster.mjs';
 import { Configs } from './configs.mjs';
 import { Disks } from './disks.mjs';
 import { Draw } from './draw.mjs';
+import { Files } from './files.mjs';
 import { Images } from './images.mjs';
 import { Documents, Keys } from './keys.mjs';
 import { Labels } from './labels.mjs';
 import { Logins } from './logins.mjs';
 import { Machines } from './machines.mjs';
-import { Names } from './names.mjs';
 import { Outages } from './outages.mjs';
 import { Overlays } from './overlays.mjs';
 import { Recoveries } from './recoveries.mjs';
@@ -76,7 +76,7 @@ class Round {
     images.replicas = new Replicas(cluster, images);
     this.labels = labels;
     images.rollouts = new Rollouts(cluster, images, labels);
-    const loads = [[0.8, images, images.replicas], [0.5, images, images.overlays], [0.4, new Names(cluster)],
+    const loads = [[0.8, images, images.replicas], [0.5, images, images.overlays], [0.4, new Files(cluster)],
       [0.5, configs, new Releases(cluster, configs)], [0.3, new Keys(cluster)], [0.3, new Documents(cluster)],
       [0.7, images, images.rollouts, labels], [0.3, new Logins(cluster)]];
     const disks = new Disks(this, images);
@@ -169,6 +169,7 @@ class Round {
     }
     this.#count('steps');
     cluster.checkProcesses();
+    for (const subject of this.subjects) await subject.afterStep?.();
   }
 
   async #returnFromOutage() {

@@ -17,6 +17,10 @@ const INVARIANTS = {
     'names. Before it, no other node loses a write. No revision is issued again.',
   12: 'Connected members share one recovery. Two leaders that reach each other are reported within a minute, and one ' +
     'further recovery unites them. A node saves exactly the writes that it loses, and reports the file.',
+  13: 'The last write or deletion of a file wins. A read gives no older version than a responding member knew, ' +
+    'and connected nodes list the same files.',
+  14: 'A member releases a file only after its deletion, or when other members have the copies. A connected cluster ' +
+    'holds each file exactly files.copies times.',
 };
 
 export class Violation extends Error {
