@@ -30,7 +30,7 @@ const agent = new Agent({ keepAlive: true, timeout: 1000 });
  * A write that must succeed. fetch() would need more CPU time than the node.
  * @type {(node: Firnd, method: string, path: string, body: string | Buffer | object) => Promise<any>}
  */
-async function write(node, method, path, body) {
+export async function write(node, method, path, body) {
   const isJson = body.constructor === Object;
   const sent = request(node.url(`/api/v1${path}`), { method, agent, headers: isJson ? { 'content-type': 'application/json' } : {} });
   const [response] = await once(sent.end(isJson ? JSON.stringify(body) : body), 'response');
@@ -40,7 +40,7 @@ async function write(node, method, path, body) {
 }
 
 /** Returns the result for 0. @type {<T>(count: number, make: (i: number) => Promise<T>) => Promise<T>} */
-async function repeat(count, make) {
+export async function repeat(count, make) {
   const first = await make(0);
   let next = 1;
   await Promise.all(Array.from({ length: WRITERS }, async () => {

@@ -64,14 +64,14 @@ async function sendAndGet(scope, source, cwd, options) {
 
 export function compareFiles(o, cases = usualCases(o.size)) {
   return scoped(async (outer) => {
-    const rsyncs = { rsync: await startRsync(outer), 'rsync AES-GCM': await startRsync(outer, undefined, AES_GCM) };
+    const rsyncs = o.with.includes('rsync') ? { rsync: await startRsync(outer), 'rsync AES-GCM': await startRsync(outer, undefined, AES_GCM) } : {};
     const source = join(o.dir, 'source');
     const rows = [];
     for (const { name, figure = name, write, flags, isTcpOnly } of cases.filter((c) => new RegExp(o.path).test(c.name))) {
       write(source);
       const named = Object.fromEntries(buildsOf(o).map(([program, build]) =>
         [program, () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir, { build, isTcpOnly }))]));
-      for (const [program, rsync] of o.with.includes('rsync') ? Object.entries(rsyncs) : [])
+      for (const [program, rsync] of Object.entries(rsyncs))
         named[program] = () => checked(outer, source, async (dir) => ({ seconds: await rsync(source, dir, flags) }));
       const results = await inTurn(o.pairs, named);
       reportFields(figure, [results.Firn, results.rsync], ['seconds']);

@@ -35,8 +35,9 @@ import { checkKeyLimits } from './kv.mjs';
 import { compareLargeDisk } from './large_disk.mjs';
 import { compareFastSwarm, compareHttps, measureMemoryLimit } from './links.mjs';
 import { machine } from './machine.mjs';
+import { measureNames } from './names.mjs';
 import { compareNbd } from './nbd.mjs';
-import { compareServers } from './servers/compare.mjs';
+import { compareBlobBuilds, compareFileServers, compareServers } from './servers/compare.mjs';
 import { compareSignedLists } from './signed.mjs';
 import { compareSites } from './sites.mjs';
 import { compareSizes } from './sizes.mjs';
@@ -100,13 +101,16 @@ const PARTS = {
   configs: compareConfigChanges,
   get: compareGets,
   servers: compareServers,
+  'servers-files': compareFileServers,
+  'servers-baseline': compareBlobBuilds,
+  names: measureNames,
   page: measurePage,
   topology: measureTopology,
   'kv-limits': checkKeyLimits,
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(aging|background|boot|catalogue|commit|configs|cores|docs-writes|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|job|iroh-relay|large-disk|links|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(aging|background|boot|catalogue|commit|configs|cores|docs-writes|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|job|iroh-relay|large-disk|links|names|nbd|servers-baseline)/.test(name));
 
 const PROGRAMS = ['Firn', 'baseline', 'rsync', 'rsync-4k'];
 
@@ -123,6 +127,7 @@ function options() {
       pairs: { type: 'string', default: '5' },
       versions: { type: 'string', default: '30000' },
       hosts: { type: 'string', default: '30,60,100,250' },
+      names: { type: 'string', default: '10000,100000' },
       steps: { type: 'string' },
       priority: { type: 'boolean', default: false },
       figures: { type: 'string' },
@@ -141,6 +146,7 @@ function options() {
     pairs: Number(values.pairs),
     versions: Number(values.versions),
     hosts: values.hosts.split(',').map(Number),
+    names: values.names.split(',').map(Number),
     steps: values.steps?.split(','),
     priority: values.priority,
     figures: values.figures,

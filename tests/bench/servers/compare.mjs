@@ -3,10 +3,11 @@
 import { spawnSync } from 'node:child_process';
 
 import { scoped } from '../../node/lib/scope.mjs';
-import { command, inTurn, median, note, reportFields, spread, table } from '../runs.mjs';
+import { command, inTurn, median, note, reportFields, reportFigure, spread, table } from '../runs.mjs';
 import { openStreams } from './load.mjs';
 import { prepareTls, startDav, startEtcd, startFirn, startMinio } from './programs.mjs';
-import { ENTRIES, fillValues, KEYS, listHundred, prepareDownloads, readValues, uploadBlobs, watchValues, writeValues } from './tasks.mjs';
+import { ENTRIES, fillValues, KEYS, listHundred, prepareDownloads, readValues, uploadBlobs, uploadUnnamed, watchValues, withFiles,
+  withTags, writeValues } from './tasks.mjs';
 
 /**
  * A section starts its servers, and yields its tasks. By default, a task runs with 1 and with 32 connections.
@@ -31,7 +32,7 @@ const values = (count) => async function* (scope, tls) {
 
 /** @type {Section} */
 async function* blobs(scope, tls) {
-  const servers = { Firn: (await startFirn(scope, 1, tls))[0], nginx: await startDav(scope, tls) };
+  const servers = { Firn: withTags((await startFirn(scope, 1, tls))[0]), nginx: await startDav(scope, tls) };
   if (spawnSync('minio', ['--version']).error) note('MinIO is omitted, because minio is not in PATH');
   else servers.MinIO = await startMinio(scope);
   for (const kib of [4, 64]) yield [`download ${kib} KiB`, (await prepareDownloads(servers, kib * 1024))(servers)];
@@ -39,10 +40,26 @@ async function* blobs(scope, tls) {
 }
 
 /** @type {Section} */
+async function* files(scope, tls) {
+  const servers = { Firn: withFiles(await startFirn(scope, 3, tls)), MinIO: await startMinio(scope) };
+  yield ['GET /files, 64 KiB', (await prepareDownloads(servers, 64 * 1024))(servers)];
+  yield ['PUT /files, 64 KiB', uploadBlobs(servers, 64 * 1024)];
+}
+
+/** @type {(builds: Record<string, string>) => Section} */
+const blobsOfBuilds = (builds) => async function* (scope, tls) {
+  const servers = {};
+  for (const [name, build] of Object.entries(builds)) servers[name] = withTags((await startFirn(scope, 1, tls, build))[0]);
+  yield ['download 64 KiB', (await prepareDownloads(servers, 64 * 1024))(servers)];
+  yield ['upload 64 KiB', uploadUnnamed(servers, 64 * 1024)];
+  yield ['upload 64 KiB with a tag', uploadBlobs(servers, 64 * 1024)];
+};
+
+/** @type {Section} */
 async function* withTls(scope, tls) {
   const plain = [...await startFirn(scope, 1, tls), ...await startEtcd(scope, 1, tls), await startDav(scope, tls)];
   await fillValues(plain[0], plain[1]);
-  const download = await prepareDownloads({ Firn: plain[0], nginx: plain[2] }, 4096);
+  const download = await prepareDownloads({ Firn: withTags(plain[0]), nginx: plain[2] }, 4096);
   const [firn, etcd, nginx] = await Promise.all(plain.map((server) => server.secure()));
   const closing = (server) => ({ ...server, headers: { ...server.headers, connection: 'close' } });
   const read = readValues(KEYS, firn, etcd);
@@ -65,18 +82,21 @@ async function compareTask(title, runs, connections, pairs) {
   // nginx leaves its uploads unflushed, which would slow the next program.
   const flushed = Object.entries(runs).map(([name, run]) => [name, () => command('sync').then(() => run(connections))]);
   const { Firn: ours, ...others } = await inTurn(pairs, Object.fromEntries(flushed), { writes: false });
-  return Object.entries(others).map(([name, theirs]) => {
+  const rows = Object.entries(others).map(([name, theirs]) => {
     const valuesOf = (field) => [ours, theirs].map((all) => all.map((run) => run[field]));
     const cells = ([a, b]) => [spread(a, 0), spread(b, 0), (median(a) / median(b)).toFixed(2)];
     reportFields(`${title}, ${name}`, [ours, theirs], ['time', 'cpu']);
     return [title, name, ...cells(valuesOf('time')), ...cells(valuesOf('cpu')), valuesOf('p99').map((all) => median(all) || '-').join(' / ')];
   });
+  if (ours[0].settled === undefined) return rows;
+  reportFigure(`${title}: copies`, [ours], ({ settled }) => settled);
+  return [...rows, ['further seconds until all copies exist', '', spread(ours.map(({ settled }) => settled)), ...Array(6).fill('')]];
 }
 
-/** @type {(o: import('../runs.mjs').Options) => Promise<string>} */
-export async function compareServers({ pairs, path }) {
+/** @type {(o: import('../runs.mjs').Options, sections: Section[]) => Promise<string>} */
+async function compareSections({ pairs, path }, sections) {
   const rows = [];
-  for (const section of [values(1), values(3), blobs, withTls]) {
+  for (const section of sections) {
     await scoped(async (scope) => {
       for await (const [task, runs, counts = [1, 32]] of section(scope, prepareTls(scope))) {
         for (const connections of counts) {
@@ -88,4 +108,12 @@ export async function compareServers({ pairs, path }) {
   }
   return table('The cost of one request, in µs',
     ['', 'Beside', 'Time, Firn', 'Other', 'Ratio', 'CPU, Firn', 'Other', 'Ratio', '99th percentile'], rows);
+}
+
+export const compareServers = (o) => compareSections(o, [values(1), values(3), blobs, withTls]);
+export const compareFileServers = (o) => compareSections(o, [files]);
+
+export function compareBlobBuilds(o) {
+  if (!o.baseline) throw new Error('servers-baseline needs --baseline');
+  return compareSections(o, [blobsOfBuilds({ Firn: o.build, baseline: o.baseline })]);
 }

@@ -47,13 +47,15 @@ async function startProgram(scope, file, args, env) {
   return child.pid;
 }
 
-/** The leader comes first.
- * @type {(scope: Scope, count: number, tls: Tls) => Promise<Member[]>} */
-export async function startFirn(scope, count, { cert, key, ca }) {
-  const nodes = await startCluster(scope, count, { options: { args: [`--http.tls_cert=${cert}`, `--http.tls_key=${key}`] } });
+/** The leader comes first. `build`: a folder with another firnd than $FIRND.
+ * @type {(scope: Scope, count: number, tls: Tls, build?: string) => Promise<(Member & { node: import('../../node/lib/firnd.mjs').Firnd })[]>} */
+export async function startFirn(scope, count, { cert, key, ca }, build = undefined) {
+  const programs = build && { program: join(build, 'firnd'), cores: 0 };
+  const nodes = await startCluster(scope, count, { options: { ...programs, args: [`--http.tls_cert=${cert}`, `--http.tls_key=${key}`] } });
   const leader = await leaderOf(nodes);
   const pids = nodes.flatMap(({ pid }) => [pid, ...children(pid)]);
   return [...new Set([leader, ...nodes])].map((node) => ({
+    node,
     url: node.url(''),
     pids,
     async secure() {

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 
 import { scoped } from '../../node/lib/scope.mjs';
 import { until } from '../../node/lib/wait.mjs';
+import { untilCopied } from '../names.mjs';
 import { call, deliver, grpc, openStreams, SERIAL, wrk } from './load.mjs';
 import { callEtcd } from './programs.mjs';
 
@@ -91,36 +92,72 @@ export const watchValues = ({ path, events }, firn, etcd) => ({
     (key) => [etcdPut(key), btoa(key)]),
 });
 
-const runsOf = (servers, run) => Object.fromEntries(Object.entries(servers).map(([name, server]) => [name, (c) => run(name, server, c)]));
+const runsOf = (servers, run) => Object.fromEntries(Object.entries(servers).map(([name, server]) => [name, (c) => run(server, c)]));
 const blobOf = (name, size) => `${name.padEnd(size - 3, 'b')}end`;
-const uploadPath = (program, name) => program === 'Firn' ? `/api/v1/blobs?tag=${name}` : `/files/${name}`;
+
+/**
+ * How a server stores content under a name: the path of the upload, and that of the download. `settle` waits for the
+ * work that follows the uploads, and returns its seconds.
+ * @typedef {{ upload: (name: string) => string, find: (server: Server, name: string) => string | Promise<string>,
+ *   settle?: () => Promise<number> }} Naming
+ * @typedef {Server & { naming?: Naming }} Store
+ */
+
+/** @type {(prefix: string) => Naming} */
+const below = (prefix) => ({ upload: (name) => prefix + name, find: (_, name) => prefix + name });
+const BUCKET = below('/files/');
+
+/** @type {(firn: Server) => Store} */
+export const withTags = (firn) => ({ ...firn, naming: {
+  upload: (name) => `/api/v1/blobs?tag=${name}`,
+  find: async (server, name) => `/api/v1/blobs/${JSON.parse(await call(server, 'GET', `/api/v1/tags/${name}`)).hash}`,
+} });
+
+/** The first member takes the requests. As their writer, it keeps all files.
+ * @type {(members: (Server & { node: import('../../node/lib/firnd.mjs').Firnd })[]) => Store} */
+export const withFiles = (members) =>
+  ({ ...members[0], naming: { ...below('/api/v1/files/'), settle: () => untilCopied(members.map(({ node }) => node)) } });
+
+const namingOf = (server) => server.naming ?? BUCKET;
 
 /** Compare a stored blob with its source, and return its path. */
-async function findBlob(program, server, name, size) {
-  const path = program === 'Firn' ? `/api/v1/blobs/${JSON.parse(await call(server, 'GET', `/api/v1/tags/${name}`)).hash}` : `/files/${name}`;
-  assert.ok(await call(server, 'GET', path) === blobOf(name, size), `${program} has wrong bytes at ${path}`);
+async function findBlob(server, name, size) {
+  const path = await namingOf(server).find(server, name);
+  assert.ok(await call(server, 'GET', path) === blobOf(name, size), `${server.url} has wrong bytes at ${path}`);
   return path;
 }
 
 /** Store blobs, and return the task that downloads them.
- * @type {(servers: Record<string, Server>, size: number) => Promise<(servers: Record<string, Server>) => Runs>} */
+ * @type {(servers: Record<string, Store>, size: number) => Promise<(servers: Record<string, Server>) => Runs>} */
 export async function prepareDownloads(servers, size) {
   const requests = {};
   for (const [program, server] of Object.entries(servers)) {
     requests[program] = [];
     for (const name of NUMBERS.slice(0, BLOBS).map((n) => `${size}-${n}`)) {
-      await call(server, 'PUT', uploadPath(program, name), blobOf(name, size));
-      requests[program].push(['GET', await findBlob(program, server, name, size)]);
+      await call(server, 'PUT', namingOf(server).upload(name), blobOf(name, size));
+      requests[program].push(['GET', await findBlob(server, name, size)]);
     }
+    await namingOf(server).settle?.();
   }
-  return (readFrom) => runsOf(readFrom, (program, server, c) => wrk(server, c, requests[program], 'end'));
+  return (readFrom) => Object.fromEntries(Object.entries(readFrom).map(([program, server]) =>
+    [program, (c) => wrk(server, c, requests[program], 'end')]));
 }
 
-/** @type {(servers: Record<string, Server>, size: number) => Runs} */
-export const uploadBlobs = (servers, size) => runsOf(servers, async (program, server, c) => {
-  const cost = await wrk(server, c, [['PUT', uploadPath(program, SERIAL), blobOf(SERIAL, size)]]);
+/** The CPU time includes the work that follows the uploads, and `settled` is its duration in seconds.
+ * @type {(servers: Record<string, Store>, size: number) => Runs} */
+export const uploadBlobs = (servers, size) => runsOf(servers, async (server, c) => {
+  const { upload, settle } = namingOf(server);
+  let settled;
+  const cost = await wrk(server, c, [['PUT', upload(SERIAL), blobOf(SERIAL, size)]], '', async () => {
+    settled = await settle?.();
+  });
   // wrk does not send the first request, and abandons the last ones.
   for (let n = 2; n < cost.count / 2; n += Math.ceil(cost.count / 40))
-    await findBlob(program, server, cost.mark + String(n).padStart(8, '0'), size);
-  return cost;
+    await findBlob(server, cost.mark + String(n).padStart(8, '0'), size);
+  return { ...cost, settled };
 });
+
+/** Uploads to Firn without a name, which therefore are not read back.
+ * @type {(servers: Record<string, Server>, size: number) => Runs} */
+export const uploadUnnamed = (servers, size) =>
+  runsOf(servers, (server, c) => wrk(server, c, [['PUT', '/api/v1/blobs', blobOf(SERIAL, size)]], '"hash"'));
