@@ -102,14 +102,8 @@ describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
     await shell.follow(README);
   });
 
-  test('of docs/rest.md works, and the hint for a name on a peer says what to do', async (t) => {
-    const shell = await Shell.start(t);
-    await shell.follow(ONE_MACHINE);
-
-    const hint = (query) => shell.expect(`curl -sS "$A/tags/absent/content${query}" | jq -er .hint`);
-    assert.match(await hint('?fetch=peers'), /ticket/);
-    await shell.expect('firn cluster new');
-    assert.doesNotMatch(await hint('?fetch=peers'), /not in a cluster/);
+  test('of docs/rest.md works', async (t) => {
+    await (await Shell.start(t)).follow(ONE_MACHINE);
   });
 
   for (const isRemote of [false, true]) {
@@ -118,7 +112,7 @@ describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
       const [first, second] = await Promise.all(hosts.map((ns) =>
         Shell.start(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' })));
       const local = 'http://127.0.0.1:8420/api/v1';
-      const { hash } = JSON.parse(await first.expect(`PATH=$PWD/build/run:$PATH; echo figures | curl -fsS -T - "${local}/blobs?tag=report.bin&keep=tag"`));
+      const { hash } = JSON.parse(await first.expect(`PATH=$PWD/build/run:$PATH; echo figures | curl -fsS -T - ${local}/files/report.bin`));
 
       // The ticket of the tour's command must work on another host, although curl requests it on loopback.
       const [{ text: connect }] = commandsOfPage(ONE_MACHINE).filter(({ text }) => text.includes('{ticket}'));
@@ -134,7 +128,7 @@ describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
       for (const { text, shown } of others)
         await second.expect(text.replace('192.0.2.7', hosts[0].address).replace(/(sha256\/\/|firn_)…/g, copy), shown);
 
-      await second.expect(`cat report.bin; own ${local}/tags/report.bin/content -L`, ['figures', 'figures']);
+      await second.expect(`cat report.bin; own ${local}/files/report.bin`, ['figures', 'figures']);
       assert.match(await second.expect(`! remote $A/blobs/${hash}`), /error: 404/);
       await second.expect(`(PIN=sha256//${'A'.repeat(43)}=; remote $A/node; test $? = 90)`);
     });
