@@ -11,7 +11,7 @@ import { Violation } from './violation.mjs';
 /** The default of files.copies. */
 export const COPIES = 2;
 
-const SELECT = `SELECT name, lower(hex(e.writer)), e.time_ms, lower(hex(e.hash)), lower(hex(r.writer)), r.time_ms, b.state
+const SELECT = `SELECT name, lower(hex(e.writer)), e.time_ms, lower(hex(e.hash)), lower(hex(r.writer)), r.time_ms AS row_ms, b.state
   FROM file_entries e LEFT JOIN file_rows r USING (name) LEFT JOIN blobs b ON b.hash = r.hash`;
 
 const namesOf = (nodes) => nodes.map(({ name }) => name).join(', ') || 'no member';
