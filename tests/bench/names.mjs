@@ -50,12 +50,13 @@ async function secondsOf(action) {
 /** Wait until `members` list the same number of files, and hold each as often as they should. Returns the seconds.
  * @type {(members: Firnd[]) => Promise<number>} */
 export const untilCopied = (members) => secondsOf(async () => {
-  for (const deadline = performance.now() + LIMIT_MS; ; await sleep(POLL_MS)) {
+  // Counting a long list takes CPU time from the members, so the polls become rarer.
+  for (const start = performance.now(); ; await sleep(Math.max(POLL_MS, (performance.now() - start) / 20))) {
     const counts = await Promise.all(members.map(async (node) =>
       (await sql(node, 'SELECT (SELECT count(*) FROM file_entries) AS entries, count(*) AS held FROM file_rows'))[0]));
     const [[names]] = counts;
     if (counts.every(([entries]) => entries === names) && counts.reduce((sum, [, held]) => sum + held, 0) === COPIES * names) return;
-    assert.ok(performance.now() < deadline, `the members have these entries and rows: ${JSON.stringify(counts)}`);
+    assert.ok(performance.now() < start + LIMIT_MS, `the members have these entries and rows: ${JSON.stringify(counts)}`);
   }
 });
 
