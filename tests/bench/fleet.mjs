@@ -131,7 +131,8 @@ async function withFirn(scope, c, hosts, nodes, way, number) {
 
 /** Each node joins as soon as it runs. A hundred nodes without a cluster would keep dialling each other. */
 async function startFleet(scope, hosts, ...flags) {
-  const start = (ns) => startWithNbd(scope, { ns, cluster: '', discovery: ['lan', 'exchange'] });
+  // A second copy of a folder would be a second origin.
+  const start = (ns) => startWithNbd(scope, { ns, cluster: '', discovery: ['lan', 'exchange'], args: ['--files.copies=1'] });
   const nodes = [await start(hosts[0])];
   await formCluster(nodes);
   const invitation = await nodes[0].quiet('cluster', 'invite', '--reusable', ...flags);

@@ -11,6 +11,8 @@ const SNAPSHOT_ROUND = { round: 1, steps: 0, rate: Infinity, fileSystems: [], re
   'publish', 'take snapshots', 'kv set', 'return all members to snapshots', 'return to snapshots'] };
 /** The options of --files: one round, with only the steps of files and the faults. */
 const FILES_ROUND = { round: 1, nodes: 4, steps: Infinity, rate: Infinity, fileSystems: [],
+  // A member with a quota may refuse copies, which would hide a wrong number of them.
+  profile: { quotaChance: 0, consumerChance: 0, hasExtraConsumer: true },
   required: ['PUT /files', 'slow second copy', 'add identical', 'backup', 'partition', 'kill a node', 'restore', 'cluster drain'],
   kinds: ['PUT /files?wait', 'PUT /files?hash', 'GET /files/NAME', 'GET /files', 'DELETE /files', 'add', 'add --wait', 'add --tag',
     'send', 'get', 'get --delete', 'ls', 'rm', 'untag', 'upload with keep=tag', 'prune', 'prune --untagged', 'stop a node',

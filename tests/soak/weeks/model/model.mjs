@@ -27,13 +27,14 @@ async function available(fileSystems) {
  * `nodes`: the initial size of each cluster. `steps`: the length of a round. `required`: kinds of step
  * that a round prefers until it has drawn them, and for which it continues beyond `steps`.
  * `kinds`: the only other kinds of step to draw. `fileSystems`: those that failing disks may have.
+ * `profile`: replaces parts of each round's drawn profile.
  */
 export async function liveThroughRounds(scope, seed, seconds,
   { round, rate = 1.2, timeoutMs = LIMIT_MS, nodes, steps = 100, required = [], kinds, fileSystems = [],
-    onFailure, isVerbose } = {}) {
+    profile, onFailure, isVerbose } = {}) {
   const disk = canPartition() && SmallDisk.create(scope, BACKUP_DISK);
   if (!disk) return undefined;
-  const run = { seed, rate, timeoutMs, nodes, steps, required, kinds, onFailure, isVerbose,
+  const run = { seed, rate, timeoutMs, nodes, steps, required, kinds, profile, onFailure, isVerbose,
     fileSystems: await available(fileSystems),
     begin: performance.now(), backupDir: disk.dir, counts: {} };
   const [deadline, failures] = [run.begin + 1000 * seconds, []];

@@ -92,6 +92,7 @@ class Round {
     const recoveries = [new Recoveries(this)].filter((each) => isRequired(each) || this.#draw('recoveries').chance(RECOVERIES_CHANCE));
     // A consumer that keeps running is ahead of members that return to their snapshots.
     this.profile.hasExtraConsumer = snapshots.some(isRequired);
+    Object.assign(this.profile, run.profile);
     this.commands = [...used, this.space, this.outages, this.machines, disks, ...snapshots, ...recoveries].flatMap((subject) =>
       Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,
         isLoad: used.includes(subject),
