@@ -11,6 +11,7 @@
 #include "images/copies.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/files/file_item.h"
 #include "server/api/files/holds.h"
 #include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
@@ -428,7 +429,7 @@ static void delete_answered(struct call *c)
         reply_problem(c, PROBLEM_BLOB_NOT_FOUND,
                       "The content is on this node, but not under that name.");
     else
-        tag_rules_reply_error(c, SUBJECT_BLOB);
+        reply_file_list_err_about(c, SUBJECT_BLOB);
 }
 
 void handle_blob_delete(struct call *c)

@@ -25,6 +25,7 @@
 #include "formats/manifest.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_parts.h"
+#include "server/api/files/file_item.h"
 #include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
 #include "server/http/call.h"
@@ -596,7 +597,7 @@ static void add_answered(struct call *c)
         return;
     }
     if (add->job.err != ERR_OK) {
-        tag_rules_reply_error(c, SUBJECT_NODE);
+        reply_file_list_err(c);
         return;
     }
     for (size_t i = 1; i < add->len; i++) {

@@ -12,8 +12,8 @@
 #include "base/text.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
+#include "server/api/files/file_item.h"
 #include "server/api/files/summarize.h"
-#include "server/api/files/tag_rules.h"
 #include "server/api/images/images.h"
 #include "server/api/long_poll.h"
 #include "server/api/redirect.h"
@@ -306,7 +306,7 @@ static void reply_content(struct call *c)
         return;
     }
     if (get->redirect.job.err != ERR_OK) {
-        tag_rules_reply_error(c, SUBJECT_TAG);
+        reply_file_list_err_about(c, SUBJECT_TAG);
         return;
     }
     if (get->transfer != 0) {

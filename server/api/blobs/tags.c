@@ -6,6 +6,7 @@
 
 #include "images/copies.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/files/file_item.h"
 #include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
 #include "server/fleet/modules.h"
@@ -319,7 +320,7 @@ static void delete_answered(struct call *c)
                       "The tag %s keeps the replica of an image.",
                       del->tag.name);
     else
-        tag_rules_reply_error(c, SUBJECT_TAG);
+        reply_file_list_err_about(c, SUBJECT_TAG);
 }
 
 void handle_tag_delete(struct call *c)
@@ -350,7 +351,7 @@ static void set_answered(struct call *c)
     if (((const struct http_job *)c->job)->err == ERR_OK)
         tag_answered(c);
     else
-        tag_rules_reply_error(c, SUBJECT_BLOB);
+        reply_file_list_err_about(c, SUBJECT_BLOB);
 }
 
 void handle_tag_put(struct call *c)

@@ -27,6 +27,7 @@
 #include "base/minmax.h"
 #include "crypto/tree.h"
 #include "delta/decoder.h"
+#include "server/api/files/file_item.h"
 #include "server/api/files/tag_rules.h"
 #include "server/api/routes.h"
 #include "server/api/uploads/bases.h"
@@ -311,7 +312,7 @@ void upload_reply_added(struct call *c)
         return;
     }
     if (u->job.err != ERR_OK) {
-        tag_rules_reply_error(c, SUBJECT_NODE);
+        reply_file_list_err(c);
         return;
     }
     snprintf(location, sizeof location, "/api/v1/blobs/%s", hash);

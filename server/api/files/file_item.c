@@ -101,6 +101,11 @@ void reply_no_file(struct call *c, const char *name, bool is_deleted)
 
 void reply_file_list_err(struct call *c)
 {
+    reply_file_list_err_about(c, SUBJECT_NODE);
+}
+
+void reply_file_list_err_about(struct call *c, enum subject subject)
+{
     const struct http_job *job = c->job;
     const char *why = job->em.text;
 
@@ -114,5 +119,5 @@ void reply_file_list_err(struct call *c)
     else if (*why != '\0' && job->err == ERR_CONFLICT)
         reply_problem(c, PROBLEM_FOLDER_CONFLICT, "%s", why);
     else
-        reply_err(c, job->err, SUBJECT_NODE, &job->em);
+        reply_err(c, job->err, subject, &job->em);
 }

@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 #include "peers/peers_limits.h"
-#include "server/http/call.h"
+#include "server/http/reply.h"
 #include "store/file_list/file_entry.h"
 
 /* An entry with what only the loop knows about it. */
@@ -40,3 +40,5 @@ void reply_no_file(struct call *c, const char *name, bool is_deleted);
 
 /* Reply with the error of c->job, which has made a request of server/files/files.h. */
 void reply_file_list_err(struct call *c);
+/* The same for a job whose other errors concern `subject`. */
+void reply_file_list_err_about(struct call *c, enum subject subject);

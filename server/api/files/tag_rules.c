@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "server/api/files/describe.h"
 #include "server/daemon.h"
-#include "server/http/reply.h"
+#include "server/http/job.h"
 #include "server/node/consumers.h"
 #include "store/named/hold_kinds.h"
 
@@ -332,16 +332,4 @@ void tag_rules_finish_job(enum err e, const struct errmsg *em, void *arg)
     if (e != ERR_OK && job_is_open(job))
         job->em = *em;
     job_finish(job, e);
-}
-
-void tag_rules_reply_error(struct call *c, enum subject subject)
-{
-    const struct http_job *job = c->job;
-
-    if (job->err == ERR_CLOCK)
-        reply_problem(c, PROBLEM_FILE_CLOCK, "%s", job->em.text);
-    else if (job->err == ERR_UNREACHABLE)
-        reply_problem(c, PROBLEM_LIST_UNAVAILABLE, "%s", job->em.text);
-    else
-        reply_err(c, job->err, subject, &job->em);
 }

@@ -5,14 +5,15 @@
  *   3. Writing or deleting a file moves or removes the node's tag. The store does that (file_list.h).
  *   4. /tags/NAME/content?fetch=peers reads the file (api/blobs/tag_content.c).
  *
- * Thread: the loop, unless a function is marked. `done` runs once, possibly inside the call, and its errors
+ * Thread: the loop. `done` runs once, possibly inside the call, and its errors
  * are those of file_list_write(). */
 #pragma once
 
 #include "server/files/files.h"
-#include "server/http/reply.h"
 #include "server/uploads/upload_target.h"
 #include "transfers/transfer.h"
+
+struct daemon;
 
 /* Local content, and the labels that a request has just stored with it. */
 struct labelled_content {
@@ -49,6 +50,3 @@ void tag_rules_delete(struct daemon *d, const char *name, const struct hash *h,
 
 /* Finish the job `arg` with the result of one of these functions. */
 file_list_done_fn tag_rules_finish_job;
-
-/* [http] Like reply_err() for c->job, which may have failed in the list of files. */
-void tag_rules_reply_error(struct call *c, enum subject subject);

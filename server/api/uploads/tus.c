@@ -23,6 +23,7 @@
 #include "delta/base.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/files/file_item.h"
 #include "server/api/files/tag_rules.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -268,7 +269,7 @@ static void reply_job_failed(struct call *c, const struct tus_job *j)
     else if (j->job.err == ERR_MISMATCH)
         upload_reply_mismatch(c, &r->state.hash);
     else if (j->job.em.text[0] != '\0')
-        tag_rules_reply_error(c, SUBJECT_NODE);
+        reply_file_list_err(c);
     else
         upload_reply_failed(c, j->job.err);
 }
