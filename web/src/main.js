@@ -21,7 +21,7 @@ import { startState } from './state/index.js';
 import { canResume, session, startLogin, wantedLogin, whyNot, whyNotForAll } from './state/login.js';
 import { afterLoginLink } from './state/login_link.js';
 import { route } from './state/page.js';
-import { DropZone } from './components/uploads.js';
+import { DropZone, UploadTray } from './components/uploads.js';
 import { Dialog, Reason } from './components/controls.js';
 import { Banners, isDrawerOpen, Notices, Sidebar } from './components/header.js';
 import { Card, Denied, Page } from './components/page.js';
@@ -108,6 +108,7 @@ const App = () => wantedLogin.value && !canResume() ? null : html`
   <div class=${`content ${mayNeedLogin() ? 'undecided' : ''}`} inert=${isDrawerOpen.value}>
     <${Banners} />
     ${session.value !== undefined && html`<${ShownPage} />`}
+    <${UploadTray} />
   </div>
   ${session.value === undefined && html`<p class="starting" role="status">Loading…</p>`}
   <aside aria-label="Messages"><${Reason} /><${Notices} /></aside>

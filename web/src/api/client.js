@@ -16,6 +16,7 @@ export class Problem extends Error {
     this.isUnconfirmed = false; // the request was a change, which may have been applied
     this.hint = advice;
     this.details = details;
+    this.file = document.file; // foreign_file: the current version
     this.waitS = 0; // too_many_failures: until the next attempt
   }
 }

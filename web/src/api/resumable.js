@@ -1,6 +1,7 @@
 // Uploads one file as a blob or an image. A large file is sent as a resumable upload (tus 1.0), which
 // continues after a broken connection, and when the same file is added again after the page was closed.
 import { checksumOf } from '../lib/checksum.js';
+import { utf8Of } from '../lib/file_names.js';
 import { asProblem, call, foreign, hint, isGatewayError, readPart, send, stopped, unconfirmed, upload } from './client.js';
 import { routes } from './routes.js';
 /** @import { Problem } from './client.js' */
@@ -79,7 +80,7 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
       return part;
     });
     stamp = reserveStamp(`${creation} ${file.size} ${checksum}`);
-    const metadata = `stamp ${btoa(encodeURIComponent(stamp))}`;
+    const metadata = `stamp ${btoa(encodeURIComponent(stamp))},filename ${btoa(utf8Of(file.name))}`;
     const { items } = await call('GET', list);
     let id = items.find((one) => one.own && one.metadata === metadata)?.id;
     isNew = !id;

@@ -1,6 +1,7 @@
 // The routes of the REST interface that the dashboard uses. Addresses are relative to the page,
 // since a proxy may serve it below a path.
 import { keyBase64 } from '../lib/documents.js';
+import { encodeBytes, encodePath } from '../lib/file_names.js';
 import { machinePath } from '../lib/machine.js';
 /** @import { Share } from '../lib/share.js' */
 
@@ -17,6 +18,7 @@ import { machinePath } from '../lib/machine.js';
  * @typedef {{ items: Item[], next: string | null }} Page
  */
 /** @typedef {{ items: Rest.DocSyncPeer[] }} DocSync */
+/** @typedef {Page<Rest.FolderEntry> & { path?: string, path_b64?: string, total: { items: number, bytes: number | null } }} FolderLevel */
 
 /**
  * @typedef {object} Routes
@@ -52,14 +54,15 @@ import { machinePath } from '../lib/machine.js';
  * @property {(options?: Query) => string} blobBatch
  * @property {(options?: Query) => Path<{ items: Rest.ResumableUpload[] }>} resumableUploads
  * @property {(hash: string, options?: Query) => Path<never, null>} blob
- * @property {(hash: string, options?: Query) => Path<Share>} blobTicket
+ * @property {(hash: string, options: Query, file?: string) => Path<Share>} blobTicket `options` is not empty
  * @property {(id: string) => Path<never, null>} share
  * @property {() => Path<Page<Rest.Share>>} shares
- * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal, not_current?: number }>} files
- * @property {(hash: string, options?: Query) => Path<Rest.File>} file
- * @property {(hash: string, filter: Query) =>
- *   Path<Page<Rest.FolderEntry> & { root?: string, path?: string, path_b64?: string,
- *     total: { items: number, bytes: number | null } }>} fileEntries
+ * @property {(prefix: string, filter: Query) => Path<Page<Rest.ListedFile>>} files names are byte strings, as in the next two
+ * @property {(name: string, options?: Query) => Path<never, Rest.ListedFile & { previous: Rest.ListedFile | null }>} file
+ * @property {(path: string, options: Query) => Path<FolderLevel>} folderLevel
+ * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal }>} filesHere
+ * @property {(hash: string, options?: Query) => Path<Rest.File>} blobFile
+ * @property {(hash: string, filter: Query) => Path<FolderLevel>} blobEntries
  * @property {(isImage: boolean, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
  * @property {() => Path<{ items: Rest.User[] }>} users
  * @property {(name: string) => Path<never, Rest.ClusterAccessChange | null>} user
@@ -71,12 +74,11 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} invitation
  * @property {() => Path<Rest.Access, null>} access
  * @property {(filter: Query) => Path<Page<Rest.AuditLine> & Pick<Rest.LogLines, 'shipped'>>} audit
- * @property {(hash: string) => Path<{ holds: Rest.Hold[] }>} fileHolds
+ * @property {(hash: string) => Path<{ holds: Rest.Hold[] }>} blobHolds
  * @property {(hash: string) => Path<Rest.BlobStatus>} blobStatus
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node; '': of the serving node
  * @property {(node: string, id: string) => Path<Rest.Transfer>} transferOf the same
- * @property {(node: string, filter: Query) => Path<Page<Rest.File>>} filesOf '': the serving node
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
  * @property {(isServing?: boolean) => Path<Rest.Cluster>} keyState
@@ -117,8 +119,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
  * @property {(hash: string, options?: Query) =>
  *   Path<Page<Rest.CollectionEntry> & { bytes: number | null }>} collection
- * @property {(filter: Query) => Path<{ matches: Rest.Match[], missing?: Rest.Missing,
- *   newest?: { state: string } }>} resolve
+ * @property {(filter: Query) => Path<{ matches: Rest.Match[] }>} resolve
  * @property {(name: string) => Path<Rest.Tag>} tag
  * @property {(filter?: Query) => Path<Page<Rest.Doc>, Rest.Doc>} docs
  * @property {() => Path<never, Rest.Doc>} docJoin
@@ -206,13 +207,16 @@ export const routes = /** @type {Routes} */ ({
   blobBatch: (options = {}) => `${base}/blob-batch${query(options)}`,
   resumableUploads: (options = {}) => `${base}/uploads${query(options)}`,
   blob: (hash, options = {}) => `${base}/blobs/${part(hash)}${query(options)}`,
-  blobTicket: (hash, options = {}) =>
-    `${base}/blobs/${part(hash)}/ticket${query(options)}`,
+  blobTicket: (hash, options, file) =>
+    `${base}/blobs/${part(hash)}/ticket${query(options)}${file ? `&file=${encodeBytes(file)}` : ''}`,
   share: (id) => `${base}/shares/${part(id)}`,
   shares: () => `${base}/shares`,
-  files: (filter = {}) => `${base}/files${query({ here: 'true', ...filter })}`,
-  file: (hash, options = {}) => `${base}/blobs/${part(hash)}/file${query(options)}`,
-  fileEntries: (hash, filter) => `${base}/blobs/${part(hash)}/entries${query(filter)}`,
+  files: (prefix, filter) => `${base}/files?prefix=${encodeBytes(prefix)}${query(filter).replace('?', '&')}`,
+  file: (name, options = {}) => `${base}/files/${encodePath(name)}${query(options)}`,
+  folderLevel: (path, options) => `${routes.file(path, options)}`,
+  filesHere: (filter = {}) => `${base}/files${query({ here: 'true', ...filter })}`,
+  blobFile: (hash, options = {}) => `${base}/blobs/${part(hash)}/file${query(options)}`,
+  blobEntries: (hash, filter) => `${base}/blobs/${part(hash)}/entries${query(filter)}`,
   unfinished: (isImage, id) => `${base}/${isImage ? 'image-uploads' : 'uploads'}${id ? `/${part(id)}` : ''}`,
   users: () => `${base}/users`,
   user: (name) => `${base}/users/${part(name)}`,
@@ -224,12 +228,11 @@ export const routes = /** @type {Routes} */ ({
   invitation: (id) => `${base}/cluster/invitations/${part(id)}`,
   access: () => `${base}/access`,
   audit: (filter) => `${base}/audit${query(filter)}`,
-  fileHolds: (hash) => `${base}/blobs/${part(hash)}/holds`,
+  blobHolds: (hash) => `${base}/blobs/${part(hash)}/holds`,
   blobStatus: (hash) => `${base}/blobs/${part(hash)}/status`,
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   transferOf: (node, id) => `${routes.transfersOf(node)}/${part(id)}`,
   transfersOf: (node) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/transfers`,
-  filesOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/files${query({ here: 'true', ...filter })}`,
   config: () => `${base}/config`,
   sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
   keyState: (isServing) => `${isServing ? 'api/v1' : base}/cluster`,

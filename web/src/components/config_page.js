@@ -12,7 +12,7 @@ import { complain, go, hrefOf, route, say } from '../state/page.js';
 import { withTargets } from '../state/rollouts.js';
 import { ConfigDiff } from './config_diff.js';
 import { ask, Badge, Button, Command, confirmLoss, Field, withCode } from './controls.js';
-import { downloadArchive } from './files/file_download.js';
+import { download } from './files/file_download.js';
 import { NodeLink, nodeNameOf, useFew, When } from './lists.js';
 import { Card, Empty, Page, Pending, Table, Tabs, useFocusAfterLink } from './page.js';
 import { RolloutCard } from './rollouts.js';
@@ -39,11 +39,11 @@ export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)
 function ArchiveLink({ name, of }) {
   const [href, file] = [routes.configContent(name, { revision: of.revision, format: 'tar' }), `${name}-${of.revision}.tar`];
   /** @param {Event} event */
-  const download = (event) => {
+  const click = (event) => {
     event.preventDefault();
-    downloadArchive(href, file).catch((error) => complain(error, 'Downloading'));
+    download(href, file).catch((error) => complain(error, 'Downloading'));
   };
-  return html`<a download=${file} title="Download as a tar archive" href=${href} onClick=${download}>${contentText(of)}</a>`;
+  return html`<a download=${file} title="Download as a tar archive" href=${href} onClick=${click}>${contentText(of)}</a>`;
 }
 
 /** @param {Rest.Revision} it */

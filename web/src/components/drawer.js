@@ -14,13 +14,12 @@ function returnFocus(candidates) {
 
 /**
  * Closing returns the focus to the element that selected the item, or else to the item's link in the list.
- * `closeHref`: the URL of the page without the drawer.
- * @param {{ label: string, closeHref: string, children?: ComponentChildren }} props
+ * `closeHref`: the URL of the page without the drawer. `id`: a part of the link that selects the item.
+ * @param {{ label: string, closeHref: string, id?: string, children?: ComponentChildren }} props
  */
-export function Drawer({ label, closeHref, children }) {
+export function Drawer({ label, closeHref, id = route.value.id, children }) {
   const panel = useRef(/** @type {HTMLElement | null} */ (null));
   const back = useRef({ opener: /** @type {Element | null} */ (null), id: '' });
-  const { id } = route.value;
   useLayoutEffect(() => {
     if (!id) return; // the drawer is closing
     back.current = { opener: document.querySelector('main :focus:not(.drawer, .drawer *)'), id };

@@ -4,23 +4,25 @@ import { html } from 'htm/preact';
 import { quote } from '../lib/curl.js';
 import { count, visible } from '../lib/format.js';
 import { hasMoved } from '../lib/happened.js';
-import { ownName } from '../lib/names.js';
+import { readFiles } from '../state/files.js';
+import { useHint } from '../state/loading.js';
 import { machines } from '../state/nodes.js';
 import { hrefOf, remembered } from '../state/page.js';
 import { nodes } from '../state/topology.js';
 import { transfers, uploadsTo } from '../state/transfers.js';
 import { Button, Command, Icon } from './controls.js';
-import { shareFile } from './files/file_share.js';
+import { fileActions } from './files/file_actions.js';
+import { ActionButton } from './files/file_parts.js';
 import { Card } from './page.js';
 
-/** Only a member finds the file by its name. @param {{ file: Rest.File }} props */
+/** Only a member finds the file by its name. @param {{ file: Rest.ListedFile }} props */
 function HowToFetch({ file }) {
   if ((machines.value?.length ?? 0) < 2) return html`
     <p>Share the file to get a command for the other node.</p>
-    <${Button} kind="small" icon="share" scope="blobs:write" doing="Sharing" onClick=${() => shareFile(file)}>Share…<//>`;
-  const name = ownName(file);
+    <${ActionButton} of=${fileActions([file]).share} />`;
+  const { name } = file;
   // A name that the page must escape, or that looks like an option, would not work as printed.
-  const word = name && name === visible(name) && name[0] !== '-' ? name : file.hash;
+  const word = !file.name_b64 && name === visible(name) && name[0] !== '-' ? name : file.hash;
   return html`Enter it under Transfers on that node’s dashboard, or run there:<${Command} text=${`firn get ${quote(word)}`} />`;
 }
 
@@ -34,10 +36,12 @@ export function FirstSteps({ nodeId, files, images }) {
   const isLoaded = transfers.value && uploadsTo.value && nodes.value.length > 0;
   const isDone = hasMoved({ transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], files, images });
   useEffect(() => { if (isDone) close(); }, [isDone]);
-  if (!isLoaded || isDone || state.value === 'closed') return null;
+  const isOpen = !isDone && state.value === 'open';
+  const first = useHint(async () => (isOpen ? readFiles('', { limit: 1 }) : null), { on: ['file'], keys: [isOpen] });
+  if (!isLoaded || !first) return null;
 
   const others = nodes.value.filter((it) => /connected|reachable/.test(it.data.state)).length;
-  const file = files.find((it) => it.state === 'complete');
+  const [file] = first.items;
   const steps = [
     { title: 'Find another node', href: hrefOf('nodes'), isDone: others > 0,
       text: others ? `This node has found ${count(others, 'other node')}.` : 'Start firnd on a second machine.' },

@@ -1,5 +1,5 @@
 // Parts that the lists of several pages have in common.
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, duration, shortHash, visible } from '../lib/format.js';
 import { timeText } from '../lib/share.js';
@@ -28,6 +28,7 @@ export function When({ time }) {
 export function FilterField({ id, label, text, onText }) {
   const timer = useRef(0);
   const typed = useRef(text);
+  useEffect(() => () => clearTimeout(timer.current), []);
   const type = withText((value) => {
     typed.current = value;
     clearTimeout(timer.current);

@@ -1,32 +1,28 @@
 // The search field in the sidebar. It matches the names of nodes, images, files, keys,
-// documents, configurations and services, then files on other nodes. The "/" key focuses it.
+// documents, configurations and services. The "/" key focuses it.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { call, find, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { fileHref, nameBytes } from '../lib/file_names.js';
 import { shortHash, visible } from '../lib/format.js';
 import { holdsText, isEmptyFormer, titleOf } from '../lib/names.js';
-import { setFilter } from '../state/blobs.js';
-import { isInCluster, node } from '../state/node.js';
-import { findOffers, mayListOthers } from '../state/offers.js';
+import { listHref, readFiles } from '../state/files.js';
+import { node } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { elementsOf, withText } from './controls.js';
-import { nodeName } from './lists.js';
 /** @import { Page, Path, Query } from '../api/routes.js' */
 
-/** `filter` is for the list of files. @typedef {{ href: string, kind: string, text: string, filter?: string }} Hit */
+/** @typedef {{ href: string, kind: string, text: string }} Hit */
 
 const mostHits = 5; // of each kind
 const mostKeys = 200; // searched for a part of their name; the others match by their prefix
 const pauseMs = 200; // after the last keystroke
 
-/** @param {string} text */
-const filesCalled = (text) => ({ q: text, limit: mostHits, sort: 'added', order: 'desc' });
-
 /** `isComplete` is false if a list has failed to load. @typedef {{ hits: Hit[], isComplete: boolean }} Found */
 
 /** @type {(text: string) => Promise<Found>} */
-async function searchHere(text) {
+async function search(text) {
   const low = text.toLowerCase();
   let isComplete = true;
   /** @type {<Item>(request: Promise<{ items: Item[] }>) => Promise<Item[]>} */
@@ -40,10 +36,11 @@ async function searchHere(text) {
   const namesIn = async (list) => [...new Set((await items(call('GET', list({ limit: 1000 })))).map((it) => it.name))]
     .filter((name) => name.toLowerCase().includes(low));
   const hasKeys = node.value?.cluster.state === 'member';
-  const [machines, images, files, docs, configs, services, ...keys] = await Promise.all([
+  const [machines, images, files, blobs, docs, configs, services, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
     items(call('GET', routes.images({ q: text }))),
-    items(call('GET', routes.files(filesCalled(text)))),
+    items(readFiles('', { q: text, limit: mostHits })),
+    items(call('GET', routes.filesHere({ q: text, limit: mostHits, sort: 'added', order: 'desc' }))),
     items(call('GET', routes.docs({ limit: 1000 }))),
     namesIn(routes.knownConfigurations),
     namesIn(routes.services),
@@ -58,8 +55,9 @@ async function searchHere(text) {
     named(machines, 'nodes', 'Node'),
     [...new Set(images.map((it) => it.name))]
       .map((name) => ({ href: hrefOf('images', name), kind: 'Image', text: name })),
-    files.filter((it) => !holdsText(it)).map((it) => ({ href: hrefOf('files', it.hash),
-      kind: it.kind === 'folder' ? 'Folder' : 'File', text: titleOf(it) })),
+    files.map((it) => ({ href: fileHref(nameBytes(it)), kind: it.kind === 'folder' ? 'Folder' : 'File', text: visible(it.name) })),
+    blobs.filter((it) => !holdsText(it) && !files.some(({ hash }) => hash === it.hash))
+      .map((it) => ({ href: hrefOf('files', it.hash), kind: 'On this node', text: titleOf(it) })),
     [...new Set(keys.flat().map((it) => it.key))].filter((key) => key.toLowerCase().includes(low))
       .map((key) => ({ href: hrefOf('keys', 'key', key), kind: 'Key', text: visible(key) })),
     named(docs.filter((it) => !isEmptyFormer(it)), 'docs', 'Document'),
@@ -67,18 +65,6 @@ async function searchHere(text) {
     services.map((name) => ({ href: hrefOf('services', name), kind: 'Service', text: name })),
   ].flatMap((some) => some.slice(0, mostHits));
   return { hits, isComplete };
-}
-
-/**
- * Adds the files that exist only on other nodes. Such a hit leads to the list of files, which can fetch it.
- * @type {(text: string, here: Found) => Promise<Found>}
- */
-async function searchElsewhere(text, { hits, isComplete }) {
-  const found = await hint(findOffers(text));
-  const more = (found?.offers ?? []).filter(({ hash }) => !hits.some((hit) => hit.href === hrefOf('files', hash))).slice(0, mostHits)
-    .map((it) => ({ href: hrefOf('files'), filter: text, text: titleOf(it),
-      kind: `${it.kind === 'folder' ? 'Folder' : 'File'} on ${nodeName(it.holders[0])}` }));
-  return { hits: [...hits, ...more], isComplete: isComplete && Boolean(found) };
 }
 
 /** @type {(event: KeyboardEvent) => boolean} */
@@ -112,21 +98,14 @@ export function Search() {
     setText('');
     setFound(null);
   };
-  /** @param {Pick<Hit, 'filter'>} hit */
-  const follow = ({ filter }) => {
-    if (filter) setFilter({ q: filter, state: '' });
-    close();
-  };
   const type = withText((value) => {
     const mine = ++last.current;
     setText(value);
     if (!value.trim()) setFound(null);
     else setTimeout(async () => {
       if (mine !== last.current) return;
-      const here = await searchHere(value.trim());
-      if (mine === last.current) setFound(here.hits.length ? here : null);
-      const all = await searchElsewhere(value.trim(), here);
-      if (mine === last.current && (all.hits.length > here.hits.length || !here.hits.length)) setFound(all);
+      const all = await search(value.trim());
+      if (mine === last.current) setFound(all);
     }, pauseMs);
   });
   /** Enter opens the first result. @param {Event} event */
@@ -134,10 +113,9 @@ export function Search() {
     event.preventDefault();
     const mine = last.current;
     if (!text.trim()) return;
-    const here = await searchHere(text.trim());
-    const [hit] = (here.hits.length ? here : await searchElsewhere(text.trim(), here)).hits;
+    const [hit] = (await search(text.trim())).hits;
     if (!hit || mine !== last.current) return;
-    follow(hit);
+    close();
     location.assign(hit.href);
   };
   /** @param {KeyboardEvent} event */
@@ -169,15 +147,13 @@ export function Search() {
       ${hits && html`
         <ul class="find-list" aria-label="Search results">
           ${hits.map((hit) => html`
-            <li><a href=${hit.href} onClick=${() => follow(hit)}>
+            <li><a href=${hit.href} onClick=${close}>
               <span class="find-text">${hit.text}</span>
               <span class="muted">${hit.kind}</span></a></li>`)}
           ${!found.isComplete ? html`<li class="muted">Some lists could not be searched.</li>`
             : !hits.length && html`<li class="muted">No matches.</li>`}
-          ${!hits.length && isInCluster() && !mayListOthers() && html`
-            <li class="muted">To find a file of another node, enter its complete name.</li>`}
           ${hits.filter((hit) => /^F\w+$/.test(hit.kind)).length >= mostHits && html`
-            <li><a href=${hrefOf('files')} onClick=${() => follow({ filter: text.trim() })}>All matching files…</a></li>`}
+            <li><a href=${listHref({ q: text.trim() })} onClick=${close}>All matching files…</a></li>`}
         </ul>`}
     </form>`;
 }

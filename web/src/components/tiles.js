@@ -48,7 +48,7 @@ const ImagesTile = ({ images }) => html`
 const FilesTile = ({ total }) => html`
   <${Tile} name="Files" page="files" icon="folder" figure=${total && numberText(total.items)}
     unit=${total?.folders ? (total.items > 1 ? 'items' : 'folder') : ''}>
-    ${size(total?.bytes)} in total</${Tile}>`;
+    ${size(total?.bytes)} on this node</${Tile}>`;
 
 function StorageTile() {
   const s = storage.value;

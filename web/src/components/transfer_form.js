@@ -4,14 +4,20 @@ import { html } from 'htm/preact';
 import {
   isPeer, parseParts, parseTime, rangesHint, recognise, splitPeers, timeHint,
 } from '../lib/input.js';
+import { baseName, utf8Of } from '../lib/file_names.js';
+import { visible } from '../lib/format.js';
+import { titleOf } from '../lib/names.js';
 import { parseSpeed, speedHint } from '../lib/limits.js';
 import { shareOrJoin } from '../lib/problems.js';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
-import { requestForName } from '../state/offers.js';
+import { findFile } from '../state/files.js';
+import { isInCluster } from '../state/node.js';
+import { hrefOf } from '../state/page.js';
 import { transferChanged, transfers } from '../state/transfers.js';
 import { Button, copy, FormErrorText, SpeedField, withText } from './controls.js';
+import { contentOf } from './files/file_actions.js';
 import { PrioritySelect } from './transfers.js';
 /** @import { FormError } from './controls.js' */
 
@@ -74,6 +80,15 @@ function requestOf(form) {
   return { body };
 }
 
+/** The request that keeps a file's current content on this node. @type {(name: string) => Promise<Rest.TransferStart>} */
+async function requestForName(name) {
+  const file = await findFile(utf8Of(name));
+  if (file) return { ...contentOf(file), keep: 'collection', name: baseName(file.file_name ?? name) };
+  throw Object.assign(new Error(`No file is named “${visible(name)}”${isInCluster() ? '' : ', and this node is not in a cluster'}.`), {
+    hint: isInCluster() ? 'Enter the complete name as Files shows it, a ticket or a hash.'
+      : 'Share the file on the node that has it, and enter the ticket. To find files by name, form a cluster under Nodes.' });
+}
+
 /**
  * Adds what only the other nodes know: the hash of a name, and whether a hash is that of a collection.
  * @type {(body: Rest.TransferStart) => Promise<Rest.TransferStart>}
@@ -118,9 +133,9 @@ const MoreFields = ({ form, set }) => html`
 
 /**
  * A refused transfer leaves the list of active ones at once, so the form reports it.
- * @type {(id: string) => FormError | null}
+ * @type {(transfer?: Rest.Transfer) => FormError | null}
  */
-const refusalOf = (id) => (id && transfers.value?.find((it) => it.id === id)?.error?.code === 'not_found'
+const refusalOf = (transfer) => (transfer?.error?.code === 'not_found'
   ? { message: 'No node has the file, or shares it with this node.', hint: shareOrJoin } : null);
 
 /** @param {{ isBare?: boolean }} props `isBare`: a title above it says what it is for */
@@ -130,6 +145,7 @@ export function TransferForm({ isBare }) {
   const [startedId, setStartedId] = useState('');
   const [busy, setBusy] = useState(false);
   const kind = recognise(form.what).kind;
+  const latest = transfers.value?.find((it) => it.id === startedId);
   /** @type {Set} */
   const set = (name) => (value) => {
     setForm((old) => ({ ...old, [name]: value }));
@@ -189,6 +205,8 @@ export function TransferForm({ isBare }) {
         <button type="button" class="button curl" onClick=${copyCurl}
           title="Copy this request as a curl command">curl</button>
       </div>
-      <${FormErrorText} error=${error ?? refusalOf(startedId)} id="fetch-error" />
+      <${FormErrorText} error=${error ?? refusalOf(latest)} id="fetch-error" />
+      ${latest?.state === 'completed' && html`
+        <p class="fetched" role="status"><a href=${hrefOf('files', latest.hash)}>${titleOf(latest)}</a> is on this node.</p>`}
     </form>`;
 }

@@ -69,7 +69,9 @@ async function again(t) {
   const peers = t.sources.slice(0, mostPeers).map((s) => s.peer);
   // Of the tags of holds, a client may set only a pin. The node sets the others when the content arrives.
   const isReserved = holdOf(tag) && !tag?.startsWith('pinned:');
-  const wishes = Object.entries({ tag: !isReserved && tag, keep, base }).filter(([, value]) => value);
+  // The name of the node's own transfer only labels it, and would keep the content as a blob.
+  const name = t.request_id && !isReserved && !t.name?.includes('/') && t.name;
+  const wishes = Object.entries({ tag: !isReserved && tag, name, keep, base }).filter(([, value]) => value);
   try {
     transferChanged(await call('POST', routes.transfers(),
       { hash, format, priority, max_bps, peers, ...Object.fromEntries(wishes) }));
@@ -173,6 +175,7 @@ const transferActions = (t) => [
     { label: 'Limit the speed…', run: () => limitSpeed(t) }, ...queueActions(t),
   ].map(restrict)),
   ...(isLost(t) ? [restrict({ label: 'Try again', run: () => again(t) })] : []),
+  ...(t.state === 'completed' ? [{ label: 'Open', run: () => go('files', t.hash) }] : []),
   ...(hasHash(t) ? [{ label: 'Copy hash', run: () => copy(t.hash, 'Hash') }] : []),
   ...(curlButtons.value === 'hidden' ? [] : [{
     label: 'Copy curl: watch',
@@ -392,7 +395,8 @@ function TransferRows({ transfer: t }) {
         <td class="num second">${whenOf(t)}</td>
         <td class="cell-actions">${isLost(t) ? html`
           <${Button} kind="small" scope=${scope} onClick=${() => again(t)}>Try again<//>`
-          : !isOver(t) && html`<${PauseButton} t=${t} />`}
+          : t.state === 'completed' ? html`<${Button} kind="small" href=${hrefOf('files', t.hash)} aria-label=${`Open ${name}`}>Open<//>`
+            : !isOver(t) && html`<${PauseButton} t=${t} />`}
           <${Menu} label=${`More for the transfer of ${name}`} items=${transferActions(t)} /></td>
       </tr>
       ${t.bottleneck && html`<tr class="trouble"><td colspan="6"><${Cause} t=${t} /></td></tr>`}

@@ -1,16 +1,18 @@
-// Uploads from this browser: buttons, dropping on the page, and the list of uploads.
+// Uploads from this browser: buttons, dropping on the page, and the tray that every page shows.
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { fileHref, labelOf } from '../lib/file_names.js';
 import { count, percent, size, visible } from '../lib/format.js';
-import { whyNot } from '../state/login.js';
-import { complain } from '../state/page.js';
+import { place } from '../state/files.js';
+import { isConsumer, whyNot } from '../state/login.js';
+import { complain, hrefOf } from '../state/page.js';
 import {
   addDropped, addFiles, addFolder, dismissFinished, dismissUpload, isUploadOver,
-  retryUpload, uploads,
+  replaceShown, retryUpload, uploads,
 } from '../state/uploads.js';
 import { Advice, Bar, Button, CopyButton, Icon } from './controls.js';
-import { ShadowedFiles } from './files/file_shadowed.js';
+import { Version } from './files/file_parts.js';
 
 /** @import { Upload } from '../state/uploads.js' */
 
@@ -49,7 +51,7 @@ export function DropZone() {
   useEffect(watchDrops, []);
   return isDragged.value && html`
     <div class="drop-zone" aria-hidden="true">
-      <p><${Icon} name="upload" /> Drop to store on this node</p>
+      <p><${Icon} name="upload" /> Drop to ${isConsumer.value ? 'store on this node' : `add to ${labelOf(place.value.prefix) || 'Files'}`}</p>
     </div>`;
 }
 
@@ -76,10 +78,10 @@ export function UploadButtons() {
 
 const uploadWords = {
   waiting: 'Waiting', running: 'Uploading', done: 'Stored', failed: 'Failed',
-  cancelled: 'Stopped',
+  cancelled: 'Stopped', asking: 'Replace?',
 };
 /** @type {Partial<Record<Upload['state'], string>>} */
-const uploadTones = { done: 'good', failed: 'bad', running: 'busy' };
+const uploadTones = { done: 'good', failed: 'bad', running: 'busy', asking: 'warn' };
 
 /**
  * All bytes are sent, and the node has not yet confirmed that it stored them.
@@ -92,22 +94,29 @@ const stateText = (u) => {
   if (u.pause) return u.pause;
   if (u.problem?.isUnconfirmed) return 'Unconfirmed';
   if (isSettling(u)) return 'Storing';
-  if (u.state === 'done' && !u.result?.created) return 'Already stored';
-  return uploadWords[u.state];
+  if (u.state !== 'done') return uploadWords[u.state];
+  if (u.target ? u.previous?.hash === u.result?.hash : !u.result?.created) return 'Already stored';
+  return u.previous ? 'Replaced' : uploadWords.done;
 };
+
+/** @param {Upload} u */
+const titleOf = (u) => (u.target ? labelOf(u.target) : visible(u.name));
 
 /** @param {{ u: Upload }} props */
 const UploadRow = ({ u }) => html`
   <li class="upload" data-state=${u.state}>
     <div class="transfer-head">
       <span class=${`state ${u.pause === 'Reconnecting' ? 'warn' : uploadTones[u.state] ?? ''}`}>${stateText(u)}</span>
-      <span class="file-name">${visible(u.name)}</span>
+      <span class="file-name">${u.state !== 'done' ? titleOf(u)
+        : html`<a href=${u.target ? fileHref(u.target) : hrefOf('files', u.result?.hash)}>${titleOf(u)}</a>`}</span>
       ${u.isFolder && html`<span class="muted">${count(u.count, 'file')}</span>`}
       <span class="spring"></span>
       <span class="facts-line">
         ${isUploadOver(u) ? size(u.size) : `${size(u.done)} of ${size(u.size)}`}</span>
       ${u.result && html`
         <${CopyButton} text=${u.result.hash} what="Hash" label="Hash" />`}
+      ${u.state === 'asking' && html`
+        <${Button} kind="small" aria-label=${`Replace ${titleOf(u)}`} onClick=${() => replaceShown(u)}>Replace<//>`}
       ${u.state === 'failed' && html`
         <button type="button" class="button small" onClick=${() => retryUpload(u.id)}>
           Try again</button>`}
@@ -116,9 +125,13 @@ const UploadRow = ({ u }) => html`
           : `Stop uploading ${visible(u.name)}`}
         onClick=${() => dismissUpload(u.id)}><${Icon} name="close" /></button>
     </div>
-    ${!isUploadOver(u) && html`
+    ${u.state === 'asking' ? html`
+      <p role="status">${u.problem?.code === 'foreign_file' ? 'This name is taken' : 'This file has changed in the meantime'}:${' '}
+        <${Version} of=${u.previous} />.</p>` : !isUploadOver(u) && html`
       <${Bar} percent=${isSettling(u) ? null : percent(u.done, u.size)}
         label=${`Upload of ${visible(u.name)}`} />`}
+    ${!u.emptyFolders && html`
+      <p class="muted">The browser omits any empty subfolders. To include them, drop the folder on the page.</p>`}
     ${u.skipped.length > 0 && html`
       <p class="transfer-error">Skipped incomplete downloads: ${u.skipped.slice(0, 3).map(visible).join(', ')}${
           u.skipped.length > 3 && ` and ${u.skipped.length - 3} more`}</p>`}
@@ -126,17 +139,14 @@ const UploadRow = ({ u }) => html`
       <div class="transfer-error">${visible(u.problem.message)}<${Advice} of=${u.problem} /></div>`}
   </li>`;
 
-/** Files that a tag hides are reported after an upload, or always with `checksTags`. @param {{ checksTags?: boolean }} props */
-export function UploadList({ checksTags }) {
+export function UploadTray() {
   const list = uploads.value;
-  return html`
-    ${(checksTags || list.some((u) => u.result)) && html`<${ShadowedFiles} />`}
-    ${list.length > 0 && html`<div class="uploads">
-      <ul aria-label="Uploads">
-        ${list.map((u) => html`<${UploadRow} key=${u.id} u=${u} />`)}
-      </ul>
-      ${list.length > 1 && list.every(isUploadOver) && html`
-        <button type="button" class="button small" onClick=${dismissFinished}>
-          Clear this list</button>`}
-    </div>`}`;
+  const asking = list.filter((u) => u.state === 'asking');
+  return list.length > 0 && html`
+    <aside class="card uploads" aria-label="Uploads">
+      ${list.length > 1 && html`<div class="card-head"><h2>${count(list.length, 'upload')}</h2><span class="spring"></span>
+        ${asking.length > 1 && html`<${Button} kind="small" onClick=${() => asking.forEach(replaceShown)}>Replace all ${asking.length}<//>`}
+        ${list.some(isUploadOver) && html`<${Button} kind="small" onClick=${dismissFinished}>Clear finished<//>`}</div>`}
+      <ul>${[...asking, ...list.filter((u) => u.state !== 'asking')].map((u) => html`<${UploadRow} key=${u.id} u=${u} />`)}</ul>
+    </aside>`;
 }

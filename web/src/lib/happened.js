@@ -1,6 +1,7 @@
 // Recent activity: downloads, uploads, publications and connections. It is derived from the node's
-// lists, so it is the same in every tab and after a reload. Channel moves and rollouts come from the
+// lists, so it is the same in every tab and after a reload. Files, channel moves and rollouts come from the
 // node's events, which it keeps until it restarts.
+import { fileHref, nameBytes } from './file_names.js';
 import { shortHash, size, visible } from './format.js';
 import { holdsText, titleOf } from './names.js';
 import { newsOf, rolloutName } from './rollouts.js';
@@ -65,6 +66,11 @@ const ofBlob = (b) => ({
   href: `#/files/${b.hash}`,
 });
 
+/** @type {(event: ChannelEvent) => Happening} */
+const ofFile = ({ n, at, data }) => ({
+  key: `${n}`, at, tone: '', who: visible(data.name), text: data.deleted ? 'was deleted' : 'was added', href: fileHref(nameBytes(data)),
+});
+
 /** @type {(image: Rest.Image) => Happening} */
 const ofImage = ({ name, version, added }) => ({
   key: `${name}:${version}`, at: ms(added), tone: '', who: `${name}:${version}`, text: 'was published',
@@ -123,6 +129,7 @@ function thinned(list) {
 /** Texts for activities that occur in bursts: for one, two, and more items. */
 const together = [
   ['was added', 'and another were added', 'and others were added'],
+  ['was deleted', 'and another were deleted', 'and others were deleted'],
   ['was published', 'and another were published', 'and others were published'],
   ['went offline', 'and another went offline', 'and others went offline'],
   ['connected', 'and another connected', 'and others connected'],
@@ -156,13 +163,15 @@ export function happenings(
   { transfers, uploads, peers, blobs, images = [], members = [], configs = [], events = [], halted = [], nameOf }, most) {
   const byId = new Map(members.map((m) => [m.id, m]));
   const ended = transfers.filter((t) => t.state === 'completed' || t.state === 'failed');
-  const listedOtherwise = new Set([...transfers, ...images, ...configs].map((it) => it.hash));
+  const files = events.filter((e) => e.type === 'file');
+  const listedOtherwise = new Set([...transfers, ...images, ...configs, ...files.map((e) => e.data)].map((it) => it.hash));
   const all = [
     ...ended.filter((t) => t.state === 'failed' || t.bytes_fetched > 0).map(ofTransfer),
     ...uploads.filter((u) => u.state === 'completed' && u.name && u.bytes >= leastReadBytes).map((u) => ofUpload(u, nameOf)),
     ...peers.filter((p) => p.version && (p.state !== 'connecting' || p.last_error))
       .map((p) => ofPeer(p, byId.get(p.id))),
     ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash) && !holdsText(b)).map(ofBlob),
+    ...files.map(ofFile),
     ...images.map(ofImage),
     ...configs.map(ofConfig),
     ...events.filter((e) => e.type === 'channel' && e.data.channel).map((e) => ofChannel(e, images)),

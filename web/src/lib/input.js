@@ -1,11 +1,9 @@
 // Reads what people paste or type into the forms for transfers, peers and labels.
+import { isName, utf8Of } from './file_names.js';
 
 const hex = /^[0-9a-f]{64}$/i;
 const base32 = /^[a-z2-7]{52}$/i;
 const peerPattern = /^(?:[0-9a-f]{64}|[a-z2-7]{52})(?:@\S+:\d{1,5})?$/i;
-
-/** Nodes can search each other for this file name or tag. @type {(text: string) => boolean} */
-export const isName = (text) => !/^\.{0,2}$|[/\p{Cc}]/u.test(text) && new TextEncoder().encode(text).length <= 255;
 
 /**
  * The ticket or hash in what was pasted: alone, or in a `firn get` line with whatever was
@@ -36,7 +34,7 @@ export function recognise(text) {
   if (/^blob[a-z2-7]{20,}$/i.test(value)) return { kind: 'ticket', value };
   if (/^(node|endpoint)[a-z2-7]{20,}$/i.test(value)) return { kind: 'node' };
   const name = /^\s*firn get ([^\s'"-]\S*)\s*$/.exec(text)?.[1] ?? text.trim();
-  return isName(name) ? { kind: 'name', value: name } : { kind: 'unknown' };
+  return isName(utf8Of(name)) ? { kind: 'name', value: name } : { kind: 'unknown' };
 }
 
 /** @type {(text: string) => string[]} */

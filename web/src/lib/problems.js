@@ -13,7 +13,7 @@ const advice = {
   blob_busy: 'Wait for its transfer to end, or cancel the transfer.',
   blob_damaged: checkDisk,
   blob_partial: 'Fetch it again under Transfers.',
-  blob_tagged: 'Remove the tags, folders or keys that refer to it first.',
+  blob_tagged: 'Remove the files, tags, folders or keys that refer to it first.',
   config_unavailable: checkSources,
   config_unreplicated: 'No other node has its content yet. Keep this node running until one does.',
   database_damaged: checkDisk,
@@ -24,11 +24,15 @@ const advice = {
   doc_value_missing: checkSources,
   fetch_failed: checkSources,
   fetch_timeout: checkSources,
+  file_clock: 'Run “firn doctor” to check the clocks.',
+  file_unavailable: checkSources,
+  folder_conflict: 'Choose another name, or replace or delete the complete folder.',
   host_not_allowed: 'With ssh -L, use the node’s own port number at both ends. Otherwise add the name, even localhost, to http.allowed_hosts, and restart the node.',
   internal: 'Search the node’s log for the request id under Details.',
   invalid_address: 'Use the form id@ip:port.',
   kv_no_majority: 'Nothing was changed. Start the offline nodes.',
   last_replica: 'Delete the image instead.',
+  list_unavailable: 'Start the offline members.',
   login_ends_here: 'Run “sudo firn dashboard” on this node and open the link.',
   no_cluster: 'Run “firn cluster new” to create one.',
   no_space: 'Delete files, raise store.quota if it is the limit, or free space on the node’s disk.',
@@ -63,7 +67,7 @@ export const withUnits = (text) => text
   .replace(/(?<=[ (]\d+)[KMGT]iB(?=\.?(?:$|[ ),;]))/g, ' $&');
 
 /** Codes whose title alone is too general: the user needs `detail` to correct the input. */
-const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout|doc_sync)_refused|p2p_cannot_start|unsafe_entries)$/;
+const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout|doc_sync)_refused|p2p_cannot_start|unsafe_entries|folder_conflict)$/;
 
 /**
  * `message` states what failed, `hint` what to do, and `details` is the technical cause.

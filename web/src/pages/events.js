@@ -31,7 +31,7 @@ const isBad = (e) =>
   ['failed', 'too_few', 'offline'].includes(e.data.news);
 
 /** Its text names a file or tag, whose backticks are no markup. @type {(e: LoggedEvent) => boolean} */
-const isAboutContent = (e) => /^(blob|tag|transfer)/.test(e.type);
+const isAboutContent = (e) => /^(blob|file|tag|transfer)/.test(e.type);
 
 /** @param {{ e: LoggedEvent }} props */
 const EventRow = ({ e }) => html`

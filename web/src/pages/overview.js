@@ -27,7 +27,7 @@ import { Tiles } from '../components/tiles.js';
 import { LiveTopology } from '../components/map/map_live.js';
 import { TransferForm } from '../components/transfer_form.js';
 import { PauseAll, TransferList } from '../components/transfers.js';
-import { UploadButtons, UploadList } from '../components/uploads.js';
+import { UploadButtons } from '../components/uploads.js';
 import { Notices, ProblemList, Verdict } from '../components/verdict.js';
 
 // ---- cards ------------------------------------------------------------------
@@ -37,7 +37,7 @@ const mostHappenings = 8;
 /** @param {{ files: Rest.File[], images: Rest.Image[], configs: Rest.Configuration[], halted: Rest.Rollout[] }} props */
 function Happened({ files, images, configs, halted }) {
   useEffect(watchUploadsTo, []);
-  const earlier = useHint(() => readEarlier('channel,rollout'), { everyMs: 60_000 });
+  const earlier = useHint(() => readEarlier('channel,rollout,file'), { everyMs: 60_000 });
   // An offline node that the problems name needs no second line.
   const named = verdict.value?.problems.flatMap((it) => it.subjects.join(', ').split(', ')) ?? [];
   const list = happenings({
@@ -68,13 +68,8 @@ const Replications = ({ images }) => images.flatMap(({ name, version, replicas }
 
 // ---- the page ---------------------------------------------------------------
 
-/** The items include older versions and unnamed files, but the total is that of the page Files. */
-async function readNewestFiles() {
-  if (whyNot('blobs:read')) return null;
-  const filter = { limit: 12, sort: 'added', order: 'desc' };
-  const [all, current] = await Promise.all([call('GET', routes.files(filter)), call('GET', routes.files({ ...filter, limit: 1, versions: 'current' }))]);
-  return { items: all.items, total: current.total };
-}
+/** What this node has stored last. */
+const readNewestFiles = async () => (whyNot('blobs:read') ? null : call('GET', routes.filesHere({ limit: 12, sort: 'added', order: 'desc' })));
 
 const readConfigs = async () => (whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
@@ -98,7 +93,7 @@ export function Overview() {
   const { few, toggle } = useFew(underWay, 3);
   // The card shows a halt, so the problems do not repeat it.
   const halts = few.filter((it) => stateOf(it) === 'halted');
-  const files = useHint(readNewestFiles, { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'] });
+  const files = useHint(readNewestFiles, { on: ['blob_added', 'blob_removed', 'blob_state', 'tag', 'file'] });
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
       about=${html`<${Verdict} />`}>
@@ -106,7 +101,6 @@ export function Overview() {
         <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
       <div class="first-screen">
         <div class="side">
-          <${UploadList} />
           <${ProblemList} shownHalts=${halts.map(rolloutName)} />
           ${few.map((it) => html`
             <${RolloutCard} key=${rolloutName(it)} of=${it} onRollBack=${it.channel ? rollBackImage : rollBackConfig} isBrief />`)}

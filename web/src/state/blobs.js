@@ -1,51 +1,45 @@
-// The filter, order and selection of the list of files. They outlast a visit to another page.
+// The filter, order and selection of the list of what this node stores. They outlast a visit to another page.
 import { signal } from '@preact/signals';
-import { call, find } from '../api/client.js';
+import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 /** @import { Signal } from '@preact/signals' */
-/** @import { Query } from '../api/routes.js' */
 
-/** The events after which a file may have changed. */
-export const fileEvents = ['blob_added', 'blob_removed', 'blob_state', 'tag', 'access', 'edited'];
+/** The events after which the content of this node may have changed. */
+export const blobEvents = ['blob_added', 'blob_removed', 'blob_state', 'tag', 'access', 'file', 'edited'];
 
-export const fileFilter = signal({ state: '', q: '', versions: 'current' });
+/** Undefined if this node has no part of the content. @param {string} hash */
+export const findBlob = async (hash) => (await call('GET', routes.filesHere({ hashes: hash }))).items.at(0);
 
-/**
- * The versions of a name, or null. A URL cannot contain control characters, and the node refuses a name of more than 255 bytes.
- * @param {string | null} name
- * @param {Query} query
- */
-export const versionsOf = async (name, query) =>
-  (name && !/\p{Cc}/u.test(name) ? find(call('GET', routes.files({ name, ...query })), 'invalid_request') : null);
+export const blobFilter = signal({ state: '', q: '' });
 
-/** @param {{ state?: string, q?: string, versions?: string }} change */
+/** @param {{ state?: string, q?: string }} change */
 export function setFilter(change) {
-  fileFilter.value = { ...fileFilter.value, ...change };
+  blobFilter.value = { ...blobFilter.value, ...change };
 }
 
 /** @typedef {'name' | 'size' | 'added'} FileColumn */
 
 /** @type {Signal<{ key: FileColumn, isDown: boolean }>} */
-export const fileSorting = signal({ key: 'added', isDown: true });
+export const blobSorting = signal({ key: 'added', isDown: true });
 
 /**
  * Sorts by a column, or reverses the order. Sizes and dates begin with the largest.
  * @param {FileColumn} key
  */
-export function sortFiles(key) {
-  const last = fileSorting.value;
-  fileSorting.value = { key, isDown: last.key === key ? !last.isDown : key !== 'name' };
+export function sortBlobs(key) {
+  const last = blobSorting.value;
+  blobSorting.value = { key, isDown: last.key === key ? !last.isDown : key !== 'name' };
 }
 
 /** The selected files of all pages of the list, by hash. @type {Signal<Map<string, Rest.File>>} */
-export const chosenFiles = signal(new Map());
+export const chosenBlobs = signal(new Map());
 
 /** @type {(files: Rest.File[], isChosen: boolean) => void} */
-export function chooseFiles(files, isChosen) {
-  const next = new Map(chosenFiles.value);
+export function chooseBlobs(files, isChosen) {
+  const next = new Map(chosenBlobs.value);
   for (const file of files) {
     if (isChosen) next.set(file.hash, file);
     else next.delete(file.hash);
   }
-  chosenFiles.value = next;
+  chosenBlobs.value = next;
 }

@@ -8,7 +8,7 @@ import { asProblem } from '../api/client.js';
 
 // The part of the address after "#" names the page, and then what the page shows:
 //
-//     #/  #/nodes/ID  #/images/debian/12  #/files/HASH  #/transfers/done
+//     #/  #/nodes/ID  #/images/debian/12  #/files/list/models/  #/transfers/done
 //
 // Browsers do not send this part, so the node serves one file and "back" works.
 
@@ -44,10 +44,11 @@ function decoded(part) {
 
 /** `parts` follow the page's name. `part` is the first of them, and `id` too if it is an id. */
 function readRoute() {
-  const [, name = '', ...parts] = location.hash.split('/').map(decoded);
+  const { hash } = location;
+  const [, name = '', ...parts] = hash.split('/').map(decoded);
   const page = [...pages, ...morePages].find((p) => p.name === name) ?? pages[0];
   const [part = ''] = parts;
-  return { page, parts, part, id: /^[0-9a-f]{64}$/.test(part) ? part : '' };
+  return { hash, page, parts, part, id: /^[0-9a-f]{64}$/.test(part) ? part : '' };
 }
 
 export const route = signal(readRoute());

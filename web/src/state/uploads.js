@@ -1,10 +1,14 @@
-// Files and folders that this browser uploads. A folder becomes a collection: its
-// files are sent first, then the list of them.
+// Files and folders that this browser uploads. The content is first stored as cache without a name, so an
+// upload that stops leaves nothing in any list. A folder becomes a collection: its files are sent first, then
+// the list of them. The last request writes the name. A consumer cannot write names, and stores blobs.
 import { signal } from '@preact/signals';
-import { asProblem, call, upload } from '../api/client.js';
+import { asProblem, call, stopped, upload } from '../api/client.js';
 import { uploadFile } from '../api/resumable.js';
 import { routes } from '../api/routes.js';
+import { baseName, utf8Of } from '../lib/file_names.js';
+import { findFile, place, putFile } from './files.js';
 import { edit } from './lists.js';
+import { isConsumer } from './login.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { OnProgress, Pause } from '../api/resumable.js' */
@@ -19,19 +23,21 @@ import { edit } from './lists.js';
  * @typedef {object} Upload
  * @property {number} id
  * @property {string} name
+ * @property {string | null} target the name in the cluster's list, as a byte string; null for a blob
  * @property {boolean} isFolder
  * @property {UploadFile[]} files none once they are stored
- * @property {string[]} emptyFolders
+ * @property {string[] | null} emptyFolders null if the browser does not reveal them
  * @property {string[]} unreadable paths that could not be listed, which fail the upload
  * @property {string[]} skipped incomplete downloads; the rest is uploaded
  * @property {number} count of the files
  * @property {number} size of all files together
- * @property {'waiting' | 'running' | 'done' | 'failed' | 'cancelled'} state
+ * @property {'waiting' | 'running' | 'asking' | 'done' | 'failed' | 'cancelled'} state
  * @property {number} done bytes sent; until the first one is sent, those read
  * @property {Pause} [pause]
  * @property {(() => void) | null} abort
  * @property {Problem | null} problem
- * @property {{ hash: string, created: boolean } | null} result
+ * @property {{ hash: string, created: boolean } | null} result the content, once the node has it
+ * @property {Rest.ListedFile | null} [previous] the version that it has replaced, or while 'asking' would replace
  */
 
 const atOnce = 2;
@@ -46,10 +52,11 @@ function changeUpload(id, values) {
     u.id === id ? { ...u, ...values } : u);
 }
 
-/** @type {(name: string, isFolder: boolean, files: UploadFile[], emptyFolders?: string[],
+/** @type {(prefix: string, name: string, isFolder: boolean, files: UploadFile[], emptyFolders?: string[] | null,
  *   unreadable?: string[]) => Upload} */
-const newUpload = (name, isFolder, files, emptyFolders = [], unreadable = []) => ({
-  id: nextId++, name, isFolder, files, emptyFolders, unreadable, skipped: [], count: files.length,
+const newUpload = (prefix, name, isFolder, files, emptyFolders = [], unreadable = []) => ({
+  id: nextId++, name, target: isConsumer.value ? null : prefix + utf8Of(name),
+  isFolder, files, emptyFolders, unreadable, skipped: [], count: files.length,
   size: files.reduce((sum, { file }) => sum + file.size, 0),
   state: 'waiting', done: 0, abort: null, problem: null, result: null,
 });
@@ -63,7 +70,7 @@ function add(fresh) {
 /** @param {Iterable<File>} files */
 export const addFiles = (files) =>
   add([...files].map((file) =>
-    newUpload(file.name, false, [{ path: file.name, file }])));
+    newUpload(place.value.prefix, file.name, false, [{ path: file.name, file }])));
 
 /**
  * Chromium turns each backslash of the relative path into a slash. The name of the file is
@@ -78,10 +85,10 @@ const relativePath = ({ webkitRelativePath: path, name }) => path.slice(0, -name
  */
 export function addFolder(files) {
   const list = [...files].map((file) => ({ path: relativePath(file), file }));
-  if (list.length) add([newUpload(list[0].path.split('/')[0], true, list)]);
+  if (list.length) add([newUpload(place.value.prefix, list[0].path.split('/')[0], true, list, null)]);
 }
 
-// ---- drag and drop --- -------------------------------------------------------
+// ---- drag and drop ----------------------------------------------------------
 
 /** @type {(entry: FileSystemDirectoryEntry) => Promise<FileSystemEntry[]>} */
 async function readFolder(entry) {
@@ -122,6 +129,7 @@ async function readEntry(entry, files, empty, unreadable) {
  * @param {DataTransfer} dropped
  */
 export async function addDropped(dropped) {
+  const { prefix } = place.value;
   // The browser clears the list after the event, so copy it first.
   const entries = [...dropped.items].map((item) => item.webkitGetAsEntry());
   const folders = entries.filter((entry) => entry?.isDirectory);
@@ -135,15 +143,18 @@ export async function addDropped(dropped) {
     /** @type {string[]} */
     const unreadable = [];
     await readEntry(folder, files, empty, unreadable);
-    add([newUpload(folder.name, true, files, empty, unreadable)]);
+    add([newUpload(prefix, folder.name, true, files, empty, unreadable)]);
   }
 }
 
 // ---- sending ----------------------------------------------------------------
 
+/** How the node keeps the content. @param {Upload} u */
+const keepOf = (u) => (u.target ? { keep: 'cache' } : { name: baseName(u.name) });
+
 /** @type {(u: Upload, onProgress: OnProgress) => ReturnType<typeof upload>} */
 const sendFile = (u, onProgress) =>
-  uploadFile({ name: u.name }, u.files[0].file, onProgress);
+  uploadFile(keepOf(u), u.files[0].file, onProgress);
 
 /**
  * The order of `firn add`: a folder precedes its contents. The hash of a
@@ -195,7 +206,7 @@ function sendFolder(u, onProgress) {
   const skipped = new Set();
   /** @param {string} path */
   const isStorable = (path) => !path.split('/').some(isPart) || !skipped.add(path);
-  for (const path of u.emptyFolders.filter(isStorable)) entries.push({ path, kind: 'folder' });
+  for (const path of u.emptyFolders?.filter(isStorable) ?? []) entries.push({ path, kind: 'folder' });
   /** @type {Set<() => void>} */
   const running = new Set();
   const rest = u.files.filter(({ path }) => isStorable(path))
@@ -243,8 +254,7 @@ function sendFolder(u, onProgress) {
   /** @param {UploadFile} one */
   async function sendSingle({ path, file }) {
     try {
-      const query = { name: file.name.replace(/\p{Cc}/gu, '_'), keep: 'cache' };
-      entries.push({ path, hash: (await send((count) => uploadFile(query, file, count), file.size)).hash });
+      entries.push({ path, hash: (await send((count) => uploadFile({ keep: 'cache' }, file, count), file.size)).hash });
     } catch (error) {
       throw asProblem(error).code === 'unreadable' ? cannotRead(path) : error;
     }
@@ -278,10 +288,11 @@ function sendFolder(u, onProgress) {
       abort();
       throw error;
     }
+    if (isAborted) throw stopped();
     changeUpload(u.id, { skipped: [...skipped] });
     if (!entries.length) throw new Error('Nothing in the folder can be stored.');
     entries.sort(byPath);
-    const { hash } = await call('POST', routes.collections({ name: u.name }), { entries });
+    const { hash } = await call('POST', routes.collections(keepOf(u)), { entries });
     return { hash, created: true };
   }
   return { done: sendAll(), abort };
@@ -295,15 +306,26 @@ function startWaiting() {
     .forEach(startUpload);
 }
 
-/** @param {Upload} u */
-async function startUpload(u) {
-  const { id } = u;
-  const { done, abort } = (u.isFolder ? sendFolder : sendFile)(u, (bytes, pause) =>
-    changeUpload(id, { done: bytes, pause }));
-  changeUpload(id, { state: 'running', abort });
+/**
+ * Writes the name. Replacing the version of another member needs the user's consent to that version, `shown`.
+ * @type {(u: Upload, hash: string, shown?: Rest.ListedFile | null) => Promise<Partial<Upload>>}
+ */
+async function writeName({ target, isFolder }, hash, shown) {
   try {
-    const result = await edit(done); // no event reports a new name of stored content
-    changeUpload(id, { state: 'done', done: u.size, result, files: [], pause: undefined });
+    const written = target ? await putFile(target, { hash, kind: isFolder ? 'folder' : 'file' }, shown) : null;
+    return { state: 'done', previous: written?.previous, files: [] };
+  } catch (error) {
+    const problem = asProblem(error);
+    const previous = problem.code === 'precondition_failed' ? await findFile(target ?? '') : problem.code === 'foreign_file' && problem.file;
+    if (!previous) throw error;
+    return { state: 'asking', previous, problem };
+  }
+}
+
+/** @type {(id: number, work: Promise<Partial<Upload>>) => Promise<void>} */
+async function finish(id, work) {
+  try {
+    changeUpload(id, await work);
   } catch (error) {
     const problem = asProblem(error);
     const state = problem.code === 'cancelled' ? 'cancelled' : 'failed';
@@ -312,9 +334,29 @@ async function startUpload(u) {
   startWaiting();
 }
 
+/** @param {Upload} u */
+function startUpload(u) {
+  const { id } = u;
+  const { done, abort } = (u.isFolder ? sendFolder : sendFile)(u, (bytes, pause) =>
+    changeUpload(id, { done: bytes, pause }));
+  changeUpload(id, { state: 'running', abort });
+  // No event reports a new name of a stored blob.
+  finish(id, edit(done).then((result) => {
+    if (!uploads.value.some((it) => it.id === id)) throw stopped();
+    changeUpload(id, { done: u.size, result, pause: undefined });
+    return writeName(u, result.hash);
+  }));
+}
+
+/** The user agrees that the upload replaces the version that it shows. @param {Upload} u */
+export function replaceShown(u) {
+  changeUpload(u.id, { state: 'running', problem: null });
+  finish(u.id, writeName(u, u.result?.hash ?? '', u.previous));
+}
+
 /** @param {number} id */
 export function retryUpload(id) {
-  changeUpload(id, { state: 'waiting', done: 0, problem: null });
+  changeUpload(id, { state: 'waiting', done: 0, problem: null, result: null });
   startWaiting();
 }
 
@@ -326,7 +368,7 @@ export function dismissUpload(id) {
 }
 
 /** @type {(upload: Upload) => boolean} */
-export const isUploadOver = (u) => u.state !== 'running' && u.state !== 'waiting';
+export const isUploadOver = (u) => ['done', 'failed', 'cancelled'].includes(u.state);
 
 export function dismissFinished() {
   uploads.value = uploads.value.filter((u) => !isUploadOver(u));

@@ -21,7 +21,7 @@ async function readNames(lines) {
   const hashes = [...new Set(lines.flatMap(({ target }) => /[0-9a-f]{64}/.exec(target ?? '') ?? []))].join();
   if (!hashes) return null;
   const [docs, files] = await Promise.all([call('GET', routes.docs({ limit: 1000 })),
-    call('GET', routes.files({ hashes }))]);
+    call('GET', routes.filesHere({ hashes }))]);
   return new Map([...docs.items, ...files.items].map((it) => ['id' in it ? it.id : it.hash, it.name]));
 }
 

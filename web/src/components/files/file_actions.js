@@ -1,183 +1,153 @@
-// Actions on one file or on all selected files.
+// Actions on the cluster's files. Each change is conditional on the version that its dialog showed.
 import { html } from 'htm/preact';
-import { count, size, visible } from '../../lib/format.js';
-import { holdsText, titleOf, userTags } from '../../lib/names.js';
+import { baseName, labelOf, nameBytes, typedName } from '../../lib/file_names.js';
+import { size, visible } from '../../lib/format.js';
+import { ownName, titleOf } from '../../lib/names.js';
+import { reasonOf } from '../../lib/failures.js';
 import { call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
-import { chooseFiles, versionsOf } from '../../state/blobs.js';
+import { findBlob } from '../../state/blobs.js';
+import { deleteFile, findFile, listHref, ownList, place, putFile, readFiles } from '../../state/files.js';
 import { changeEach, edit } from '../../state/lists.js';
-import { whyNot, whyNotForward } from '../../state/login.js';
+import { whyNot, whyNotForward, whyNotOnConsumer } from '../../state/login.js';
 import { isInCluster } from '../../state/node.js';
-import { complain, go, idOn, say } from '../../state/page.js';
-import { ask, Button, confirmLoss, Field } from '../controls.js';
-import { downloadFile, downloadFiles, plainName, whyIncomplete } from './file_download.js';
+import { say } from '../../state/page.js';
+import { isOver, transferChanged } from '../../state/transfers.js';
+import { ask, confirmLoss, Field } from '../controls.js';
+import { download, downloadEach } from './file_download.js';
+import { action, titleOfAll, Version } from './file_parts.js';
 import { sendFiles } from './file_send.js';
 import { shareFile } from './file_share.js';
+/** @import { Shareable } from './file_share.js' */
 
-/** "12 files, 3.40 MiB" @type {(file: Rest.File) => string} */
-export const amountOf = (file) =>
-  `${file.kind === 'folder' && file.files != null ? `${count(file.files, 'file')}, ` : ''}${size(file.size)}`;
+/** Why the user may not change the list; '' if the user may. */
+export const whyReadOnly = () => whyNot('blobs:write') || whyNotOnConsumer();
 
-/** @param {Rest.File} file */
-async function verifyFile(file) {
-  say(`Reading ${size(file.held_bytes)} from disk…`);
-  const found = await edit(call('POST', routes.blobVerify(file.content ?? file.hash)));
-  if (found.ok) say(`${titleOf(file)} is intact`);
-  else if (found.bad_bytes === 0)
-    say(`${size(found.missing_bytes)} of ${titleOf(file)} are missing; the rest is intact`);
-  else
-    throw Object.assign(new Error(`${size(found.bad_bytes)} of ${titleOf(file)} are damaged on disk.`), {
-      hint: 'The damaged parts are no longer served. They are fetched again from any node that has them.',
-    });
+// ---- the content ------------------------------------------------------------
+
+/** @param {Rest.ListedFile} file */
+export const savedName = (file) => `${baseName(file.file_name ?? file.name)}${file.kind === 'folder' ? '.zip' : ''}`;
+
+/** @param {Rest.ListedFile} file */
+export const contentPath = (file) =>
+  routes.file(nameBytes(file), { ...ownList(), download: savedName(file), format: file.kind === 'folder' ? 'zip' : '' });
+
+/** The fields of a transfer of the file's content. @type {(file: Rest.ListedFile) => Rest.TransferStart} */
+export const contentOf = ({ hash, kind }) => ({ hash, format: kind === 'folder' ? 'hash_seq' : 'raw' });
+
+/** @type {(file: Rest.ListedFile, blob: Rest.File) => Shareable} */
+export const shareableOf = (file, blob) => ({ ...blob, name: file.name, listedAs: nameBytes(file) });
+
+/** A ticket leads to this node, so the node first fetches content that it lacks. @param {Rest.ListedFile} file */
+async function fetchBlob(file) {
+  if ((await findBlob(file.hash))?.state !== 'complete') {
+    let transfer = await call('POST', routes.transfers(), { ...contentOf(file), keep: 'cache' });
+    transferChanged(transfer);
+    while (!isOver(transfer)) {
+      await new Promise((resolve) => { setTimeout(resolve, 500); });
+      transfer = await call('GET', routes.transfer(transfer.id));
+    }
+    if (transfer.state !== 'completed') throw new Error(`This node could not fetch ${visible(file.name)}: ${transfer.error ? reasonOf(transfer) : transfer.state}.`);
+  }
+  return shareableOf(file, await call('GET', routes.blobFile(file.hash)));
 }
 
-/**
- * With several files, each tag is the entered name followed by the file name.
- * @param {Rest.File[]} files
- */
-function tagFiles(files) {
-  const isOne = files.length === 1;
-  return ask({
-    title: `Tag ${isOne ? titleOf(files[0]) : count(files.length, 'file')}`, confirm: 'Set tag',
-    body: html`
-      <p>A tag is a name that protects the file from deletion. ${isOne
-        ? 'An existing tag is moved to this file.' : 'Each file is tagged as NAME/FILENAME.'}</p>
-      <${Field} label="Name" name="name" required maxlength="200" />`,
-    run: ({ name }) => edit(changeEach(files, 'tagged', (file) =>
-      call('PUT', routes.tag(isOne ? name : `${name}/${plainName(file)}`), { hash: file.hash, format: file.format }))),
+// ---- writing ----------------------------------------------------------------
+
+/** @type {(change: Promise<unknown>, name: string) => Promise<void>} */
+async function ifUnchanged(change, name) {
+  if (!await find(change, 'precondition_failed', 'file_not_found'))
+    throw Object.assign(new Error(`${visible(name)} has changed in the meantime, and was left as it is.`),
+      { hint: 'Check the present version, and then start again.' });
+}
+
+/** @param {{ of: Rest.ListedFile }} props */
+const Replaced = ({ of }) => html`<p>This replaces the current version: <${Version} of=${of} />. It becomes a former version.</p>`;
+
+/** @param {Rest.ListedFile} former */
+async function restore(former) {
+  const { hash, kind, mode, mtime, file_name } = former;
+  const name = nameBytes(former);
+  const current = await findFile(name);
+  await ask({
+    title: `Restore ${labelOf(name)}?`, confirm: 'Restore',
+    body: html`<div class="wrap"><p>This version becomes current again: <${Version} of=${former} />.</p>
+      ${current && html`<${Replaced} of=${current} />`}</div>`,
+    async run() {
+      await ifUnchanged(putFile(name, { hash, kind, mode, mtime, file_name }, current), former.name);
+      say(`${former.name} was restored`);
+    },
   });
 }
 
-/** @param {string} name */
-export const removeTag = (name) => ask({
-  title: 'Remove this tag?', confirm: 'Remove tag',
-  body: html`<p><span class="tag">${visible(name)}</span> is removed; the file stays.</p>`,
-  run: () => edit(call('DELETE', routes.tag(name))),
+/** @param {Rest.ListedFile} former */
+export const restoreAction = (former) => action('Restore…', 'Restoring', whyReadOnly(), () => restore(former));
+
+/** Enters content of this node in the cluster's list. @param {Rest.File} blob */
+export const keepAsFile = (blob) => ask({
+  title: `Keep ${titleOf(blob)} under a name`, confirm: 'Keep',
+  body: html`<${Field} label="Name" name="name" required defaultValue=${ownName(blob)}
+    hint="It then appears under “All files”. Slashes form folders, as in models/llama.bin." />`,
+  async run(answer) {
+    const name = typedName(answer.name);
+    const current = await findFile(name);
+    const run = async () => {
+      await ifUnchanged(putFile(name, { hash: blob.hash, kind: blob.kind === 'folder' ? blob.kind : '' }, current), answer.name);
+      say(`${answer.name} was stored`);
+    };
+    if (!current || current.hash === (blob.content ?? blob.hash)) await run();
+    else confirmLoss({ title: `Replace ${labelOf(name)}?`, confirm: 'Replace', lost: html`<${Replaced} of=${current} />`, run });
+  },
 });
 
-/** Reloads the files, because a selection may be stale, and drops deleted ones. @param {Rest.File[]} chosen */
-async function readAgain(chosen) {
-  /** @type {Rest.File[]} */
-  const files = [];
-  for (let at = 0; at < chosen.length; at += 100) {
-    const some = chosen.slice(at, at + 100);
-    const { items } = await call('GET', routes.files({ hashes: some.map((it) => it.hash).join() }));
-    files.push(...items.map((now) => {
-      const shown = some.find((it) => it.hash === now.hash);
-      // The newest name of a current file may belong to another version.
-      return { ...shown, ...now, ...shown?.current && { name: shown.name } };
-    }));
-  }
-  chooseFiles(chosen.filter(({ hash }) => !files.some((it) => it.hash === hash)), false);
-  return files;
+const mostDeleted = 1000; // files below one prefix
+
+/** The files that a row stands for. @param {Rest.ListedFile} row */
+async function filesOf(row) {
+  if (row.hash) return [row];
+  const { items, next } = await readFiles(nameBytes(row), { limit: mostDeleted });
+  if (next) throw new Error(`${visible(row.name)} has more than 1,000 files. Open it, and delete its contents in parts.`);
+  return items;
 }
 
-/** The API lists at most this many names of one content. */
-const NAMES_LISTED = 64;
-
-/** These holds do not appear in a file's row. */
-const HIDDEN_HOLDS = ['document', 'base', 'overlay', 'use', 'doubt'];
-
-/**
- * Identical files share one row, which shows only one of their names. If anything else needs the content,
- * only the names are removed.
- * @typedef {{ file: Rest.File, names: string[], needs: Rest.Hold[], keepsContent: boolean, hasOlder: boolean }} Deletion
- * @param {Rest.File} file
- * @returns {Promise<Deletion>}
- */
-async function planDeletion(file) {
-  const [status, held, versions] = await Promise.all([find(call('GET', routes.blobStatus(file.hash)), 'blob_not_found'),
-    find(call('GET', routes.fileHolds(file.hash)), 'blob_not_found'),
-    versionsOf(file.name, { versions: 'current' })]);
-  const [names, holds] = [status?.names ?? [], held?.holds ?? []];
-  const needs = holds.filter(({ kind, hash }) => (hash !== file.hash && kind !== 'cache') || HIDDEN_HOLDS.includes(kind));
-  const hasOlder = Boolean(versions?.not_current) && versions?.items[0]?.hash === file.hash;
-  return { file, names, needs, hasOlder, keepsContent: needs.length > 0 && names.length > 0 };
-}
-
-/** @param {Deletion} deletion */
-async function runDeletion({ file, names, keepsContent }) {
-  if (keepsContent) await changeEach(names, 'removed', (name) => call('DELETE', routes.blob(file.hash, { name, force: 'true' })));
-  else await call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {}));
-}
-
-/** @param {Deletion} deletion */
-function describeNeeds({ file, names, needs, keepsContent }) {
-  const users = needs.slice(0, 3).map(({ kind, name }) => visible(`${kind} ${name ?? ''}`.trim())).join(', ');
-  return html`<p>The content of ${titleOf(file)} has other holds (${users}${needs.length > 3 && ', …'}).${' '}
-    ${keepsContent ? `Only its ${names.length > 1 ? `${names.length} names are` : 'name is'} removed, and its tickets keep working.`
-    : html`<strong>If it is deleted, they lose the content too.</strong>`}</p>`;
-}
-
-/** @param {Rest.File[]} chosen */
-async function deleteFiles(chosen) {
-  const files = await readAgain(chosen);
-  if (!files.length) return;
-  const what = files.length === 1 ? titleOf(files[0]) : count(files.length, 'file');
-  const tags = files.flatMap(userTags);
-  /** @type {Deletion[]} */
-  const deletions = [];
-  for (let at = 0; at < files.length; at += 10) deletions.push(...await Promise.all(files.slice(at, at + 10).map(planDeletion)));
-  const otherNames = deletions.flatMap(({ file, names }) => (names.length > 1 ? names.filter((name) => name !== file.name) : []));
-  const revealed = deletions.filter((it) => it.hasOlder).map((it) => titleOf(it.file));
-  const freed = deletions.filter((it) => !it.keepsContent).map((it) => it.file);
-  const answer = await confirmLoss({
-    title: `Delete ${what}?`, confirm: 'Delete',
+/** @type {(rows: Rest.ListedFile[], onConfirmed?: () => void) => Promise<void>} */
+async function deleteFiles(rows, onConfirmed) {
+  const files = (await Promise.all(rows.map(filesOf))).flat();
+  const what = titleOfAll(files.map((it) => visible(it.name)));
+  if (!files.length || !await confirmLoss({
+    title: `Delete ${what}${isInCluster() ? ' in the whole cluster' : ''}?`, confirm: 'Delete',
     lost: html`
-      <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
-        <li key=${file.hash}>${titleOf(file)} <span class="muted">${amountOf(file)}</span>
-          ${holdsText(file) && ` (${holdsText(file)})`}
-          ${isInCluster() && file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
-        ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>
-      ${otherNames.length > 0 && html`
-        <p><strong>These files have the same content, and are also deleted:</strong></p>
-        <ul class="chosen-list">${otherNames.map((name) => html`<li>${visible(name)}</li>`)}
-          ${otherNames.length >= NAMES_LISTED - 1 && html`<li class="muted">and any older names</li>`}</ul>
-        <p>To remove only one name, run <code>firn rm NAME</code>.</p>`}
-      ${revealed.length > 0 && html`<p>Other versions of ${revealed.slice(0, 8).join(', ')} stay, and the newest one becomes current.</p>`}
-      ${deletions.filter((it) => it.needs.length > 0).map(describeNeeds)}
-      <p>${freed.some((file) => file.kind === 'folder') && 'Up to '}${size(freed.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
-        ${' '}Other nodes keep their copies.
-        ${freed.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
-      ${tags.length > 0 && html`<p>These tags are also removed:
-        ${tags.map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
-  });
-  if (!answer) return;
-  // Leave the file's address first, so that the page does not request the deleted file.
-  if (files.some((file) => file.hash === idOn('files'))) go('files');
-  await changeEach(deletions, 'deleted', async (deletion) => {
-    await edit(runDeletion(deletion));
-    chooseFiles([deletion.file], false);
-  }, ({ file }) => titleOf(file));
-  say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted${otherNames.length ? `, with ${count(otherNames.length, 'identical file')}` : ''}`);
+      <ul class="chosen-list scrolls" tabindex="0">${files.map((file) => html`
+        <li>${visible(file.name)} <span class="muted"><${Version} of=${file} /></span></li>`)}</ul>
+      <p>Shares of this content end. Its ${size(files.reduce((sum, it) => sum + it.size, 0))} become cache: “Former versions”
+        ${' '}can restore it for a week, unless the space is needed earlier.</p>`,
+  })) return;
+  onConfirmed?.();
+  if (files.some((it) => nameBytes(it) === place.value.name)) location.hash = listHref({ ...place.value, name: '' });
+  await edit(changeEach(files, 'deleted', (file) => ifUnchanged(deleteFile(file), file.name), (file) => visible(file.name)));
+  say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted`);
 }
 
-/** @typedef {{ label: string, why: string, run: () => void, danger?: boolean }} Action */
+/** A prefix exists only through the names below it, so this merely opens it. */
+export const newFolder = () => ask({
+  title: 'New folder', confirm: 'Open',
+  body: html`<${Field} label="Name" name="name" required hint="The folder exists once you add a file to it." />`,
+  run({ name }) {
+    location.hash = listHref({ prefix: `${place.value.prefix}${typedName(name.replace(/\/$/, ''))}/` });
+  },
+});
 
 /**
- * The actions on these files, as items of a Menu. Share and Verify apply to the first file.
- * @param {Rest.File[]} files
+ * The actions on these rows of the list. Share applies to the first one. Only Delete accepts prefixes.
+ * @param {Rest.ListedFile[]} files
+ * @param {() => void} [onDelete] runs when the user has confirmed the deletion
  */
-export function actionsOf(files) {
-  const [first] = files;
-  const incomplete = files.map(whyIncomplete).find(Boolean) ?? '';
+export function fileActions(files, onDelete) {
   const cannotWrite = whyNot('blobs:write');
-  /** @type {(label: string, doing: string, why: string, run: () => unknown) => Action} */
-  const action = (label, doing, why, run) => ({
-    label, why, run: () => Promise.resolve().then(run).catch((error) => complain(error, doing)),
-  });
   return {
-    share: action('Share…', 'Sharing', cannotWrite || incomplete, () => shareFile(first)),
-    send: action('Send to…', 'Sending', cannotWrite || whyNotForward() || incomplete, () => sendFiles(files)),
-    download: action('Download', 'Downloading', incomplete, () => downloadFile(first)),
-    archive: action('Download as an archive', 'Creating the archive', cannotWrite || incomplete,
-      () => downloadFiles(files)),
-    tag: action('Tag…', 'Setting the tag', cannotWrite, () => tagFiles(files)),
-    verify: action('Verify', 'Verifying', cannotWrite, () => verifyFile(first)),
-    remove: { ...action('Delete…', 'Deleting', cannotWrite, () => deleteFiles(files)), danger: true },
+    download: action('Download', 'Downloading', '', () => downloadEach(files, (file) => download(contentPath(file), savedName(file)))),
+    share: action('Share…', 'Sharing', cannotWrite, async () => shareFile(await fetchBlob(files[0]))),
+    send: action('Send to…', 'Sending', cannotWrite || whyNotForward(), async () => sendFiles(await Promise.all(files.map(fetchBlob)))),
+    remove: { ...action('Delete…', 'Deleting', whyReadOnly(), () => deleteFiles(files, onDelete)), danger: true },
   };
 }
-
-/** @param {{ of: Action, kind?: string, label?: string }} props */
-export const ActionButton = ({ of, kind = 'small', label = of.label }) => html`
-  <${Button} kind=${kind} why=${of.why} onClick=${of.run}>${label}<//>`;

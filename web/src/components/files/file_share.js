@@ -11,13 +11,16 @@ import { ask, Command, confirmLoss, Copied, copy, Field } from '../controls.js';
 import { lifetimes } from '../lists.js';
 /** @import { Share } from '../../lib/share.js' */
 
+/** `listedAs` is its name in the cluster's list, as a byte string; deleting that name revokes the share.
+ * @typedef {Rest.File & { listedAs?: string }} Shareable */
+
 /**
  * A ticket that carries the name of the file. Only a request with `expires` (seconds) creates a
  * share.
- * @type {(file: Rest.File, expires?: string) => Promise<Share>}
+ * @type {(file: Shareable, expires?: string) => Promise<Share>}
  */
-export const ticketFor = ({ hash, format }, expires) => call('GET', routes.blobTicket(hash,
-  { named: 'true', sequence: format === 'hash_seq' ? 'true' : '', expires, open: expires ? '' : 'false' }),
+export const ticketFor = ({ hash, format, listedAs }, expires) => call('GET', routes.blobTicket(hash,
+  { named: 'true', sequence: format === 'hash_seq' ? 'true' : '', expires, open: expires ? '' : 'false' }, listedAs),
 undefined, {}, { isChange: Boolean(expires) });
 
 const quiet = 4; // width of the quiet zone that the QR standard requires
@@ -41,7 +44,7 @@ export const Ticket = ({ share }) => html`
   <${Copied} text=${share.ticket} what="Ticket" />
   <details><summary>As a QR code</summary><${QrCode} text=${share.ticket} /></details>`;
 
-/** @param {Rest.File} file */
+/** @param {Shareable} file */
 export async function shareFile(file) {
   const present = await ticketFor(file);
   // A node that is open to all nodes has no shares, so there is no expiry to choose.

@@ -1,5 +1,6 @@
 // Resumable uploads that have not ended. Their bytes occupy the node's disk until they expire.
 import { html } from 'htm/preact';
+import { bytesOf, textOf } from '../../lib/file_names.js';
 import { size, visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -21,7 +22,9 @@ async function read(isImage, scope) {
   return items.filter((it) => !it.result).map((it) => {
     const query = new URLSearchParams(it.query);
     const image = query.has('image') && `${query.get('image')}:${query.get('version')}`;
-    return { ...it, isImage, name: image || query.get('name') || query.get('tag') || 'Unnamed file' };
+    // Other clients may send any metadata, so the pattern admits only valid base64.
+    const sent = /(?:^|,)filename ((?:[a-z\d+/]{4})*(?:[a-z\d+/]{2}[a-z\d+/=]=)?)$/i.exec(it.metadata ?? '')?.[1];
+    return { ...it, isImage, name: image || query.get('name') || query.get('tag') || textOf(bytesOf('', sent)) || 'Unnamed file' };
   });
 }
 
