@@ -26,13 +26,13 @@ const REAL = 12;
 const SETTLE_S = 20; // new links carry probes for a while
 const COST_S = 30;
 
-/** Blobs of a few bytes with names, 32 at a time. */
+/** Files of a few bytes, 32 at a time. */
 async function addFiles(node, count) {
   const agent = new Agent({ keepAlive: true, maxSockets: 32 });
   let next = 0;
   const client = async () => {
     for (let i = next++; i < count; i = next++) {
-      const req = request(node.url(`/api/v1/blobs?name=file-${i}.txt`), { method: 'POST', agent });
+      const req = request(node.url(`/api/v1/files/file-${i}.txt`), { method: 'PUT', agent });
       req.end(`file ${i}`);
       const [res] = await once(req, 'response');
       res.resume();
@@ -58,7 +58,7 @@ async function eventTimes(node, page) {
         resolve(Date.now());
       new MutationObserver(look).observe(document.body, { subtree: true, childList: true });
     }), name);
-    await node.api('POST', `/blobs?name=${name}`, { body: Buffer.from(name) });
+    await node.api('PUT', `/files/${name}`, { body: Buffer.from(name) });
     const at = Date.now();
     times.push(Math.max(0, await seen - at));
     await sleep(300);
@@ -118,11 +118,11 @@ export async function measurePage() {
     const open = await longestStall(page, async () => {
       await page.goto(node.url('/#/'));
       await page.goto(node.url('/#/files'));
-      await rows('file-');
-    });
-    const sort = await longestStall(page, async () => {
-      await page.getByRole('button', { name: 'Name' }).click();
       await rows('event-0.bin');
+    });
+    const next = await longestStall(page, async () => {
+      await page.getByRole('button', { name: 'Next' }).click();
+      await rows('file-0.txt');
     });
     const search = await longestStall(page, async () => {
       await page.fill('#filter-text', 'file-77777');

@@ -14,7 +14,8 @@ import { startShowcase } from './lib/showcase.mjs';
 const addresses = {
   overview: '/', nodes: '/nodes', 'nodes-one': '/nodes/:node', 'nodes-discovery': '/nodes/discovery',
   images: '/images', 'images-one': '/images/debian/13',
-  files: '/files', 'files-one': '/files/:file', 'files-folder': '/files/:folder/browse',
+  files: '/files', 'files-one': '/files/list/model.bin', 'files-folder': '/files/folder/photos/',
+  'files-former': '/files/former/', 'files-here': '/files/here', 'files-here-one': '/files/:file',
   transfers: '/transfers', 'transfers-done': '/transfers/done', 'transfers-limits': '/limits',
   keys: '/keys', 'keys-locks': '/keys/locks', 'keys-docs': '/docs', 'keys-one': '/docs/:doc',
   configurations: '/configurations', 'configurations-one': '/configurations/nginx',

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { assertCalm, choose, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertCalm, choose, goTo, goToStored, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { pattern, writeRandom } from '../lib/content.mjs';
 import { policy } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -47,7 +47,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
     await goTo(page, 'Overview');
     await page.getByText('Nothing has been fetched yet').waitFor();
     assert.match(await page.textContent('.verdict'), /Healthy: 1 node, .* free/);
-    await goTo(page, 'Files');
+    await goToStored(page);
   });
 
   await t.test('takes a file and shows it', async () => {
@@ -154,17 +154,16 @@ test('the page of a real node', { skip: missing }, async (t) => {
     const failed = page.locator('.transfer[data-state=failed]');
     await failed.waitFor();
     assert.notEqual((await failed.locator('.transfer-error').innerText()).trim(), '');
-    await page.fill('#fetch-what', 'non/sense');
+    await page.fill('#fetch-what', 'non//sense');
     await page.click('button:text-is("Fetch")');
     assert.match(await page.locator('.form-error').innerText(), /not a file name, a ticket/);
     await page.fill('#fetch-what', '');
-    await goTo(page, 'Files');
+    await goToStored(page);
   });
 
   await t.test('sets a tag, verifies, copies a ticket', async () => {
     await context.grantPermissions(['clipboard-read', 'clipboard-write']);
     const { hash } = await a.addBytes(Buffer.from('to be tagged'));
-    await page.getByLabel('Show older versions and unnamed files').check();
     await row(hash).waitFor();
     await choose(row(hash), 'Tag…');
     await page.getByRole('dialog').getByLabel('Name').fill('a/b ü');

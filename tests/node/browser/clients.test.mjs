@@ -50,7 +50,7 @@ const json = (body) => ['-H', 'Content-Type: application/json', '-d', JSON.strin
 const ticketIn = (text) => text.split(' ').at(-1);
 const show = (page, hash) => page.evaluate((to) => { location.hash = to; }, hash);
 const rowOf = (page, name) =>
-  page.locator('.blob', { has: page.getByRole('link', { name, exact: true }) });
+  page.locator('.files tr', { has: page.getByRole('link', { name, exact: true }) });
 
 async function download(page, dir, click) {
   const [file] = await Promise.all([page.waitForEvent('download'), click()]);
@@ -107,7 +107,7 @@ const fetchers = {
   async page({ node, page }, text, dir, { name, isFolder }) {
     await page.bringToFront();
     await paste(page, node, text);
-    await show(page, '#/files');
+    await show(page, '#/files/here');
     await downloadRow(page, dir, rowOf(page, name));
     if (isFolder) await unzip(dir, name);
   },
@@ -163,19 +163,9 @@ test('files and folders cross the clients', { skip: missing || lacking('unzip') 
     const dir = tempDir(tt);
     const { hash } = await to.node.fetch({ ticket: await sendUnnamed(item) });
     await show(to.page, `#/files/${hash}`);
-    await download(to.page, dir, () => to.page.getByRole('link', { name: 'Download' }).click());
+    await download(to.page, dir, () => to.page.locator('.drawer').getByRole('button', { name: 'Download' }).click());
     assert.deepEqual(filesIn(dir), filesIn(item.dir));
     await to.page.keyboard.press('Escape');
-  });
-
-  await t.test('an archive contains the files of collections, not their hash lists', async (tt) => {
-    const dir = tempDir(tt);
-    for (const name of ['unnamed.pdf', 'unnamed']) await rowOf(to.page, name).getByRole('checkbox').check();
-    await download(to.page, dir, () => to.page.getByText('Download as an archive').click());
-    await unzip(dir, 'files');
-    assert.deepEqual(Object.entries(filesIn(dir)).map(([path, hex]) => [path, hex.length / 2]).sort(), [
-      ['files/unnamed.pdf', 20_000], ['files/unnamed/inner/größe & 2.bin', 20_000],
-      ['files/unnamed/one.txt', 20_000]]);
   });
 
   await t.test('the page sends small files in a batch, or singly if the batch fails', async (tt) => {
@@ -229,6 +219,7 @@ test('a collection remains a collection on another member', { skip: missing }, a
   await t.test('when the page sends it', async (tt) => {
     const item = makeItem(tt, 'photos', true);
     const hash = await attic.output(['add', '-q', item.name], { cwd: item.dir });
+    await show(page, '#/files');
     await rowOf(page, 'photos').getByRole('button', { name: /^More/ }).click();
     await page.getByRole('menuitem', { name: 'Send to…' }).click();
     await page.getByLabel('cellar').check();

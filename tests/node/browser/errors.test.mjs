@@ -53,7 +53,7 @@ async function fake(t, routes = {}) {
     'GET /api/v1/findings': findings(),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/files': (request, response, url) => it.answer(response, { json: {
-      items: blobs.filter(({ hash }) => url.searchParams.get('hashes')?.includes(hash) ?? true), next: null } }),
+      items: blobs.filter(() => url.searchParams.has('here')).filter(({ hash }) => url.searchParams.get('hashes')?.includes(hash) ?? true), next: null } }),
     [`GET /api/v1/blobs/${byte(1)}/file`]: { json: { ...blobs[0], holders: [] } },
     [`GET /api/v1/blobs/${byte(1)}/ticket`]: { json: { ticket: `blob${'abc2'.repeat(40)}`, readers: 'anyone', expires: null } },
     ...Object.fromEntries(blobs.map(({ hash }) => [`GET /api/v1/blobs/${hash}/holds`, { json: { holds: [] } }])),
@@ -77,7 +77,7 @@ async function fake(t, routes = {}) {
 
 test('the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
-  const open = async (tt, it, options, place = '#/files') => {
+  const open = async (tt, it, options, place = '#/files/here') => {
     const context = await openContext(tt, browser, options);
     return openPage(context, `${it.url}/${place}`);
   };

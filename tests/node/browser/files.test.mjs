@@ -1,15 +1,11 @@
 // Files, images, documents and the API on the page, with real daemons.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { untilNodes } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { lacking } from '../lib/installed.mjs';
-import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const formula = '=HYPERLINK("x","y")<b>\u0007';
@@ -23,7 +19,7 @@ const content = (n, size = 50_000) => {
 
 test('files and images of a cluster', { skip: missing }, async (t) => {
   const [attic, cellar, garage] = await Promise.all(['attic', 'cellar', 'garage'].map((name) =>
-    Firnd.start(t, { cluster: 'files', args: [`--node.name=${name}`, `--node.labels=site=${name}`] })));
+    Firnd.start(t, { cluster: 'files', args: ['--files.copies=1', `--node.name=${name}`, `--node.labels=site=${name}`] })));
   for (const other of [cellar, garage]) await attic.connect(other.peer);
   await untilNodes(attic, 3);
   const add = (name, n) =>
@@ -34,7 +30,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
   const token = await attic.newToken('browser', 'operator');
   const context = await (await openBrowser(t)).newContext({
     extraHTTPHeaders: { authorization: `Bearer ${token}` } });
-  const page = await openPage(context, attic.url('/#/files'));
+  const page = await openPage(context, attic.url('/#/files/here'));
   const row = (hash) => page.locator(`.blob[data-hash="${hash}"]`);
   const press = (name) => page.getByRole('button', { name, exact: true }).click();
 
@@ -51,16 +47,8 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.keyboard.press('Escape');
   });
 
-  await t.test('selected files download as one archive, and unusual names are not interpreted',
-    { skip: lacking('unzip') }, async () => {
+  await t.test('unusual names are not interpreted', async () => {
     await row(odd).getByRole('checkbox').check();
-    const [download] = await Promise.all([
-      page.waitForEvent('download'), press('Download as an archive')]);
-    const path = join(tempDir(t), 'files.zip');
-    await download.saveAs(path);
-    const names = execFileSync('unzip', ['-Z1', path]).toString();
-    assert.match(names, /files\/notes\.pdf/);
-    assert.match(names, /files\/=HYPERLINK/);
     assert.ok((await row(odd).innerText()).includes('=HYPERLINK("x","y")<b>\\u{7}'));
     assert.equal(await page.locator('main b').count(), 0);
   });

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, missing, openBrowser, openPage, press } from '../lib/browser.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -26,12 +26,12 @@ test('folders on the page', { skip: missing }, async (t) => {
   await node.call('POST', '/api/v1/uploads?name=big%20disk.img',
     { headers: { 'Tus-Resumable': '1.0.0', 'Upload-Length': '4096' } });
 
-  const page = await openPage(await (await openBrowser(t)).newContext(), node.url('/#/files'));
+  const page = await openPage(await (await openBrowser(t)).newContext(), node.url('/#/files/here'));
   const contents = page.getByRole('table', { name: 'Contents' });
   const open = (name) => contents.getByRole('link', { name, exact: true }).click();
   const up = (name) => page.getByRole('navigation', { name: 'Folders' }).getByRole('link', { name, exact: true }).click();
   async function download(name) {
-    const [file] = await Promise.all([page.waitForEvent('download'), open(`Download ${name}`)]);
+    const [file] = await Promise.all([page.waitForEvent('download'), press(contents, `Download ${name}`)]);
     return [file.suggestedFilename(), readFileSync(await file.path(), 'utf8')];
   }
 
@@ -49,44 +49,47 @@ test('folders on the page', { skip: missing }, async (t) => {
     assert.deepEqual((await node.api('GET', '/uploads')).items, []);
   });
 
-  await t.test('each subfolder has an address, and one file is downloaded', async () => {
-    await page.getByRole('link', { name: 'photos' }).click();
-    await open(odd);
-    await open('deep');
-    await page.reload();
-    assert.deepEqual(await download('größe.txt'), ['größe.txt', `${odd}/deep/größe.txt`]);
-    assert.deepEqual(await page.locator('.crumbs a').allInnerTexts(), ['photos', odd, 'deep']);
-    assert.equal(await page.locator('main b').count(), 0);
-    await assertAccessible(page);
-    await up('photos');
-  });
+  for (const [view, above] of [['files/here', []], ['files', ['Files']]]) {
+    await t.test(`${view}: each subfolder has an address, and one file is downloaded`, async () => {
+      await page.goto(node.url(`/#/${view}`));
+      await page.locator(above.length ? '.file-row' : '.blob').getByRole('link', { name: 'photos' }).click();
+      await open(odd);
+      await open('deep');
+      await page.reload();
+      assert.deepEqual(await download('größe.txt'), ['größe.txt', `${odd}/deep/größe.txt`]);
+      assert.deepEqual(await page.locator('.crumbs a').allInnerTexts(), [...above, 'photos', odd, 'deep']);
+      assert.equal(await page.locator('main b').count(), 0);
+      await assertAccessible(page);
+      await up('photos');
+    });
 
-  await t.test('a folder whose name is not UTF-8 can be opened', async () => {
-    await open('\ufffdt');
-    await open('\ufffd');
-    assert.deepEqual(await download('old.txt'), ['old.txt', 'old']);
-    await up('\ufffdt');
-    await contents.getByRole('link', { name: '\ufffd', exact: true }).waitFor();
-    await up('photos');
-  });
+    await t.test(`${view}: a folder whose name is not UTF-8 can be opened`, async () => {
+      await open('\ufffdt');
+      await open('\ufffd');
+      assert.deepEqual(await download('old.txt'), ['old.txt', 'old']);
+      await up('\ufffdt');
+      await contents.getByRole('link', { name: '\ufffd', exact: true }).waitFor();
+      await up('photos');
+    });
 
-  await t.test('a large folder has pages, and a search covers all levels', async () => {
-    await open('many');
-    await page.getByRole('button', { name: 'Next' }).click();
-    await contents.getByText('119.jpg').waitFor();
-    assert.equal(await contents.locator('tbody tr').count(), 20);
-    await up('photos');
-    await contents.getByText('index.txt').waitFor();
-    await page.getByLabel('Search this folder').fill('117');
-    assert.deepEqual(await download('many/117.jpg'), ['117.jpg', 'many/117.jpg']);
-  });
+    await t.test(`${view}: a large folder has pages, and a search covers all levels`, async () => {
+      await open('many');
+      await page.getByRole('button', { name: 'Next' }).click();
+      await contents.getByText('119.jpg').waitFor();
+      assert.equal(await contents.locator('tbody tr').count(), 20);
+      await up('photos');
+      await contents.getByText('index.txt').waitFor();
+      await page.getByLabel('Search this folder').fill('117');
+      assert.deepEqual(await download('many/117.jpg'), ['117.jpg', 'many/117.jpg']);
+    });
+  }
 
   await t.test('Add folder keeps backslashes, and skips incomplete downloads as firn add does', async () => {
     const source = makeFolder(t, 'odd', ['a\\b.txt', '\\c', '.d.firn-part', '.e.firn-part/f']);
-    await page.locator('main').getByRole('link', { name: 'Files', exact: true }).click();
+    await up('Files');
     await page.getByLabel('Add folder').setInputFiles(source);
     await page.locator('.upload[data-state=done]', { hasText: /Skipped.*firn-part/s }).waitFor();
-    const hash = await page.locator('.blob', { hasText: /odd\s*2 files/ }).getAttribute('data-hash');
+    const { hash } = await node.api('GET', '/files/odd?format=entry');
     assert.deepEqual((await node.api('GET', `/collections/${hash}`)).items.map(({ path }) => path),
       ['odd/\\c', 'odd/a\\b.txt']);
     assertCalm(page);
@@ -102,14 +105,14 @@ test('folders on the page', { skip: missing }, async (t) => {
       document.querySelector('main').dispatchEvent(Object.assign(new Event('drop', { bubbles: true }), { dataTransfer }));
     });
     await page.locator('.upload[data-state=failed]', { hasText: /key cannot be read/ }).waitFor();
-    assert.deepEqual((await node.api('GET', '/files?here=true&name=locked')).items, []);
+    assert.deepEqual((await node.api('GET', '/files?prefix=locked')).items, []);
   });
 
   await t.test('the download of a folder asks before it omits a link', async () => {
     const source = makeFolder(t, 'venv', ['main.py']);
     symlinkSync('/usr/bin/python3', join(source, 'python'));
-    await page.goto(node.url(`/#/files/${await node.output(['add', '-q', source])}`));
-    await page.getByRole('link', { name: 'Download', exact: true }).click();
+    await node.quiet('add', source);
+    await press(page, 'Download venv');
     await page.getByText(/would lack venv\/python/).waitFor();
     const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download the rest' }).click()]);
     assert.match(readFileSync(await file.path(), 'latin1'), /^PK.*venv\/main\.py/s);

@@ -147,7 +147,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
   for (const width of [1440, 1024, 390])
     await t.test(`nothing overflows: ${width} pixels`, async () => {
       await page.setViewportSize({ width, height: 850 });
-      for (const place of ['', 'files', 'images', 'transfers', 'nodes', `nodes/${second.id}`,
+      for (const place of ['', 'files', 'files/here', 'images', 'transfers', 'nodes', `nodes/${second.id}`,
         'docs', 'node', 'limits', 'events', 'logs', 'api']) {
         await page.goto(first.url(`/#/${place}`));
         await page.locator('.card').first().waitFor();

@@ -7,7 +7,7 @@ import { FIRST_SCREEN, missing, openBrowser, openContext } from '../lib/browser.
 import { formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { STEP_MS, until } from '../lib/wait.mjs';
 
-const addresses = ['', 'nodes', 'nodes/links', 'nodes/discovery', 'files', 'docs', 'images', 'transfers', 'transfers/done',
+const addresses = ['', 'nodes', 'nodes/links', 'nodes/discovery', 'files', 'files/former/', 'files/here', 'docs', 'images', 'transfers', 'transfers/done',
   'limits', 'keys', 'keys/locks', 'configurations', 'services', 'access/users', 'access/tokens', 'access/invitations',
   'access/shares', 'access/audit', 'settings', 'node', 'logs', 'events', 'api'];
 

@@ -92,7 +92,7 @@ test('login, all tabs, logout', { skip }, async (t) => {
     await second.setInputFiles('input[type=file][multiple]',
       { name: 'a file', mimeType: 'text/plain', buffer: Buffer.from('content') });
     await goTo(second, 'Files');
-    await second.locator('.blob').getByRole('button', { name: /^More/ }).click();
+    await second.locator('.file-row').getByRole('button', { name: /^More/ }).click();
     const [download] = await Promise.all([second.waitForEvent('download'),
       second.getByRole('menuitem', { name: 'Download' }).click()]);
     assert.equal(readFileSync(await download.path(), 'utf8'), 'content');

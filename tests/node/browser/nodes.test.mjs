@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertCalm, goTo, goToStored, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { untilNodes } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -10,7 +10,7 @@ import { PASSWORD, setPassword } from '../lib/login.mjs';
 import { until } from '../lib/wait.mjs';
 
 const named = (t, name) =>
-  Firnd.start(t, { cluster: 'browser-nodes.test', args: [`--node.name=${name}`] });
+  Firnd.start(t, { cluster: 'browser-nodes.test', args: [`--node.name=${name}`, '--files.copies=1'] });
 
 test('the node menu', { skip: missing }, async (t) => {
   const [alder, birch] = await Promise.all([named(t, 'alder'), named(t, 'birch')]);
@@ -22,7 +22,7 @@ test('the node menu', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
   const context = await browser.newContext({
     extraHTTPHeaders: { authorization: `Bearer ${token}` } });
-  const page = await openPage(context, alder.url('/#/files'));
+  const page = await openPage(context, alder.url('/#/files/here'));
   const choose = async (name) => {
     await page.getByRole('button', { name: /show another node/ }).click();
     await page.getByRole('menuitem', { name }).click();
@@ -32,12 +32,9 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.waitForSelector('.pill.good');
     await page.keyboard.press('/');
     await page.keyboard.type('only-');
-    const hit = page.getByRole('link', { name: 'only-there File on birch' });
-    await hit.click();
-    await page.getByRole('table', { name: 'On other nodes' }).getByRole('link', { name: 'only-there' }).click();
-    await page.waitForSelector('.machine-mark >> text=birch');
-    await page.locator('.drawer', { hasText: 'only-there' }).waitFor();
-    await page.goto(alder.url('/#/files'));
+    await page.getByRole('link', { name: 'only-there File' }).click();
+    await page.locator('.drawer', { hasText: /only-there.*by birch/s }).waitFor();
+    await page.goto(alder.url('/#/files/here'));
   });
 
   await t.test('shows another node, marked with its name', async () => {
@@ -72,7 +69,7 @@ test('the node menu', { skip: missing }, async (t) => {
   });
 
   await t.test('a file of the other node is sent to the node that serves the page', async () => {
-    await goTo(page, 'Files');
+    await goToStored(page);
     await page.getByRole('button', { name: 'More for new.bin' }).click();
     await page.getByRole('menuitem', { name: 'Send to…' }).click();
     await page.getByRole('dialog').getByLabel('alder').check();
@@ -85,7 +82,7 @@ test('the node menu', { skip: missing }, async (t) => {
   await t.test('the search finds a file on the serving node', async () => {
     await alder.addBytes(pattern(500), { tag: 'only-at-home' });
     await page.fill('#find', 'at-home');
-    await page.getByRole('link', { name: 'only-at-home File on alder' }).waitFor();
+    await page.getByRole('link', { name: 'only-at-home File' }).waitFor();
     await page.keyboard.press('Escape');
     assertCalm(page);
   });

@@ -55,17 +55,13 @@ test('the page works there', { skip: missing }, async (t) => {
   await page.setInputFiles('input[type=file][multiple]', path);
   await page.waitForSelector('.upload[data-state=done]');
 
-  // The page shows a blob that another client adds, and can download it.
-  const { hash } = await node.addBytes(pattern(2000), { tag: 'other' });
-  const row = page.locator(`.blob[data-hash="${hash}"]`);
+  // The page shows a file that another client adds, and can download it.
   await goTo(page, 'Files');
-  await row.getByRole('link').click();
-  const link = page.locator('.drawer a[href*="download="]');
-  await link.waitFor();
+  await node.api('PUT', '/files/other', { body: pattern(2000) });
   const [download] = await Promise.all([
-    page.waitForEvent('download'), link.click(),
+    page.waitForEvent('download'), page.getByRole('button', { name: 'Download other' }).click(),
   ]);
-  assert.ok(download.url().startsWith(`${base}api/v1/blobs/${hash}`));
+  assert.ok(download.url().startsWith(`${base}api/v1/files/other`));
   assert.equal(await download.failure(), null);
   assertCalm(page);
 });

@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow, press }
-  from '../lib/browser.mjs';
+import { assertCalm, goTo, missing, openBrowser, openContext, openPage, press } from '../lib/browser.mjs';
 import { admit, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { pattern } from '../lib/content.mjs';
@@ -25,7 +24,6 @@ test('the second node', { skip: missing }, async (t) => {
     await context.setExtraHTTPHeaders(token ? { authorization: `Bearer ${token}` } : {});
     await page.goto(node.url(`/#/${address}`));
   };
-  const offers = page.getByRole('region', { name: 'On other nodes' });
   const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
   const fetchByName = async (name) => {
     await page.getByLabel('Name, ticket or hash').fill(name);
@@ -43,9 +41,6 @@ test('the second node', { skip: missing }, async (t) => {
     await fetchByName((await atlas.api('GET', '/files?here=true&q=motd')).items[0].hash);
     await shows('.form-error', /or shares it with this node.*Ask the sender to share the file, or form a cluster/s);
     await capture('refused');
-    await goTo(page, 'Files');
-    await page.getByRole('heading', { name: 'Files', exact: true }).waitFor();
-    assert.equal(await offers.count(), 0);
   });
 
   await t.test('without a cluster, only a new document can be shared, until it is revoked', async () => {
@@ -65,34 +60,16 @@ test('the second node', { skip: missing }, async (t) => {
   await untilLinked(atlas, birch, host);
   const operator = await birch.newToken('operator', 'operator');
 
-  await t.test('a login lists the files that only other members have', async () => {
-    await open(birch, 'files', operator);
-    await shows('.offers', 'motd.txt');
-    assert.deepEqual(await offers.getByRole('rowheader').allInnerTexts(), ['my notes', 'motd.txt', 'photos']);
-    await capture('list');
-    await assertAccessible(page);
-    await page.setViewportSize({ width: 360, height: 720 });
-    await until('the page fits a phone', async () => await overflow(page) <= 0);
-    await capture('phone');
-    await page.setViewportSize({ width: 1280, height: 720 });
-    await press(offers, 'Fetch photos');
-    await shows('.blob', /photos.*2 files/s);
-    await offers.getByText('photos').waitFor({ state: 'detached' });
-  });
-
   for (const [who, node] of [['a user without a login', birch], ['a consumer', host]])
     await t.test(`${who} searches and fetches by name`, async () => {
       await open(node, 'transfers');
       await fetchByName('my note');
-      await shows('.form-error', 'No online node offers a file named “my note”');
+      await shows('.form-error', 'No file is named “my note”');
       await fetchByName('my notes');
-      await page.fill('#find', 'motd.txt');
-      await page.getByRole('link', { name: 'motd.txt File on atlas' }).click();
-      await shows('.offers tr', 'motd.txt');
-      await page.getByLabel('Filter by name').fill('');
-      await shows('.blob', 'my notes');
-      await shows('.offers', 'Enter a complete name');
-      assert.equal(await offers.getByRole('row').count(), 0);
+      await shows('.fetched', 'my notes is on this node');
+      await page.fill('#find', 'motd');
+      await page.getByRole('link', { name: 'motd.txt File' }).click();
+      await shows('.drawer', /motd\.txt.*by atlas/s);
     });
 
   await t.test('a download over HTTP is listed, and a 404 needs no attention', async () => {
@@ -147,7 +124,5 @@ test('the second node', { skip: missing }, async (t) => {
     await capture('offline');
     assert.match((await birch.terminal(['status'])).screen,
       /birch needs attention: 2 problems.*\s+problems +cluster: 1 of 3 members is offline: atlas\s+images: /);
-    await goTo(page, 'Files');
-    await shows('.offers', 'The files of atlas could not be listed.');
   });
 });

@@ -6,7 +6,7 @@ import { chmodSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow }
+import { assertAccessible, assertCalm, goTo, goToStored, missing, openBrowser, openPage, overflow }
   from '../lib/browser.mjs';
 import { addMember, startCluster } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
@@ -64,7 +64,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await report(atlas, { revision: 2, once: true });
     await report(birch, { revision: 1, failed_revision: 2, error: `check failed\n${evil} ${'x'.repeat(300)}` });
     await row('Configurations', '1 of 2 applied, 1 failed').waitFor();
-    await goTo(page, 'Files');
+    await goToStored(page);
     await page.locator('.blob', { hasText: /nginx.*configuration/s }).first().waitFor();
     await goTo(page, 'Overview');
     await page.locator('.issue', { hasText: 'Followers could not apply a configuration: nginx.' }).getByRole('link').click();

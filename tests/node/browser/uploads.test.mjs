@@ -61,6 +61,7 @@ test('an interrupted upload continues, also in a new page, and Stop deletes it',
   await refused.close();
   assert.equal(uploadFiles(node, '.data').length, 1, 'the upload is kept');
   const page = await open();
+  await page.getByRole('table', { name: 'Unfinished uploads' }).getByText('disk.img').waitFor();
   const offsets = [];
   page.on('request', (request) => request.method() === 'PATCH' && offsets.push(Number(request.headers()['upload-offset'])));
   await interrupt(page, 19 * MiB);
@@ -68,8 +69,7 @@ test('an interrupted upload continues, also in a new page, and Stop deletes it',
   proxy.isDown = false;
   await page.locator('.upload[data-state=done]').waitFor();
   assert.ok(proxy.sent < 44 * MiB, `${proxy.sent} bytes`);
-  const [{ hash, names }] = (await node.blobs()).items;
-  assert.deepEqual(names, ['disk.img']);
+  const { hash } = await node.api('GET', '/files/disk.img?format=entry');
   await assertSameFile(fileOf(node, hash), path);
 
   proxy.cuts.push({ at: proxy.sent + MiB, before: () => new Promise(() => {}) });

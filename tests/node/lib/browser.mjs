@@ -76,6 +76,12 @@ export async function goTo(page, title) {
   return page.getByRole('menuitem', { name: title }).click();
 }
 
+/** Go to the view of what the node stores. */
+export async function goToStored(page) {
+  await goTo(page, 'Files');
+  await page.getByRole('link', { name: 'On this node', exact: true }).click();
+}
+
 /** Fails if axe-core finds any violation in what the page shows now. */
 export async function assertAccessible(page) {
   // evaluate() is exempt from the content security policy; a script element is not.

@@ -98,7 +98,19 @@ export const actions = {
   },
 
   'upload a file': ({ node, name }) => ({
-    at: 'files', steps: [{ 'Add files': fileOf(name) }], state: () => lists(node, `/files?here=true&q=${name}`, name), usual: true }),
+    at: 'files', steps: [{ 'Add files': fileOf(name) }], state: () => lists(node, `/files?prefix=${name}`, name), usual: true }),
+  async 'delete a file'({ node, name }) {
+    await node.api('PUT', `/files/${name}`, { body: randomBytes(100) });
+    return { at: `files/list/${name}`, steps: ['Delete…'], confirm: 'Delete', state: () => exists(node, `/files/${name}`), usual: false };
+  },
+  async 'restore a file'({ node, name }) {
+    for (const body of ['first', 'second']) await node.api('PUT', `/files/${name}`, { body });
+    return { at: `files/list/${name}`, steps: ['Restore…'], confirm: 'Restore', says: /replaces the current version/,
+      state: async () => String(await node.api('GET', `/files/${name}`)), usual: 'first' };
+  },
+  'keep a blob under a name': async ({ node, name }) => ({
+    at: `files/${(await node.addBytes(randomBytes(100))).hash}`, steps: ['Keep under a name…', { Name: name }], confirm: 'Keep',
+    state: () => exists(node, `/files/${name}`), usual: true }),
   async 'delete a file whose content a document needs'({ node, name }) {
     const body = randomBytes(100);
     const { hash } = await node.api('POST', `/blobs?name=${name}`, { body });
@@ -110,17 +122,6 @@ export const actions = {
   'tag a file': async ({ node, name }) => ({
     at: `files/${(await addFile(node, name)).hash}`, steps: ['Add a tag…', { Name: `${name}-tag` }], confirm: 'Set tag',
     state: () => exists(node, `/tags/${name}-tag`), usual: true }),
-  async 'move a tag that hides an upload'({ node, name }) {
-    // A tag that an earlier case has left would join the offer.
-    for (const it of (await node.api('GET', '/files?here=true&versions=shadowed')).items) await node.api('DELETE', `/tags/${it.name}`);
-    await node.api('POST', `/blobs?tag=${name}`, { body: randomBytes(100) });
-    const { hash } = await until('the upload is later than the tag', async () => {
-      const file = await addFile(node, name);
-      return await lists(node, '/files?here=true&versions=shadowed', name) && file;
-    });
-    return { at: 'files', steps: ['Move tag…'], confirm: 'Move', usual: true,
-      state: async () => (await node.api('GET', `/tags/${name}`)).hash === hash };
-  },
   'share a file': async ({ node, name }) => ({
     at: `files/${(await addFile(node, name)).hash}`, steps: ['Share…'], confirm: 'Create share', writes: /expires=/,
     state: () => lists(node, '/shares', name), usual: true }),

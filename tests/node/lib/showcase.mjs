@@ -41,7 +41,7 @@ async function addFiles(scope, [atlas, birch, cedar]) {
   await birch.fetch({ hash, peers: [atlas.peer] });
   await atlas.fetch({ hash: (await addFile(cedar, 'report.pdf', MIB)).hash, peers: [cedar.peer] });
   await atlas.startTransfer({ hash: '00'.repeat(32), peers: [cedar.peer], tag: 'ubuntu.iso' });
-  return { file: hash, folder: (await atlas.api('GET', '/collections')).items[0].hash };
+  return { file: hash };
 }
 
 async function addKeys(scope, [atlas, birch]) {

@@ -74,7 +74,7 @@ export async function findFile(name) {
 
 /** The condition that the name still has this version; null: that it has none.
  * @type {(shown: Rest.ListedFile | null) => Record<string, string>} */
-const unchanged = (shown) => (shown ? { 'If-Match': `"${shown.hash}"` } : { 'If-None-Match': '*' });
+const unchanged = (shown) => ({ [shown ? 'If-Match' : 'If-None-Match']: shown ? `"${shown.hash}"` : '*' });
 
 /**
  * Gives a name to the content `content.hash`. `shown` is the version that the user has agreed to replace, or null for none.

@@ -1,7 +1,7 @@
 // Actions on the cluster's files. Each change is conditional on the version that its dialog showed.
 import { html } from 'htm/preact';
 import { baseName, labelOf, nameBytes, typedName } from '../../lib/file_names.js';
-import { size, visible } from '../../lib/format.js';
+import { visible } from '../../lib/format.js';
 import { ownName, titleOf } from '../../lib/names.js';
 import { reasonOf } from '../../lib/failures.js';
 import { call, find } from '../../api/client.js';
@@ -119,8 +119,7 @@ async function deleteFiles(rows, onConfirmed) {
     lost: html`
       <ul class="chosen-list scrolls" tabindex="0">${files.map((file) => html`
         <li>${visible(file.name)} <span class="muted"><${Version} of=${file} /></span></li>`)}</ul>
-      <p>Shares of this content end. Its ${size(files.reduce((sum, it) => sum + it.size, 0))} become cache: “Former versions”
-        ${' '}can restore it for a week, unless the space is needed earlier.</p>`,
+      <p>Any shares end. “Former versions” can restore a file for a week, unless the space is needed earlier.</p>`,
   })) return;
   onConfirmed?.();
   if (files.some((it) => nameBytes(it) === place.value.name)) location.hash = listHref({ ...place.value, name: '' });
