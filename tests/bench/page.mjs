@@ -141,7 +141,7 @@ export async function measurePage() {
       ['from an event to the screen, median', ms(times[EVENTS / 2])],
       ['the same, 99 %', ms(times[Math.ceil(EVENTS * 0.99) - 1])],
       [`${MANY} files: open the list`, stall(open)],
-      ['sort it by name', stall(sort)],
+      ['turn to its next page', stall(next)],
       ['search by a part of the name', stall(search)],
       [`${MANY} keys: open the document`, stall(keys)],
       [`${CLIENTS} clients that listen to events, one a second: CPU`, `${cpu.toFixed(1)} % of a core`],

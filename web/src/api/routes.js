@@ -212,7 +212,9 @@ export const routes = /** @type {Routes} */ ({
   share: (id) => `${base}/shares/${part(id)}`,
   shares: () => `${base}/shares`,
   files: (prefix, filter) => `${base}/files?prefix=${encodeBytes(prefix)}${query(filter).replace('?', '&')}`,
-  file: (name, options = {}) => `${base}/files/${encodePath(name)}${query(options)}`,
+  // `file_name` is a byte string too.
+  file: (name, { file_name: saved, ...options } = {}) =>
+    `${base}/files/${encodePath(name)}${query(options)}${saved ? `&file_name=${encodeBytes(`${saved}`)}` : ''}`,
   folderLevel: (path, options) => `${routes.file(path, options)}`,
   filesHere: (filter = {}) => `${base}/files${query({ here: 'true', ...filter })}`,
   blobFile: (hash, options = {}) => `${base}/blobs/${part(hash)}/file${query(options)}`,

@@ -22,7 +22,8 @@ export const eventTexts = {
   blob_added: (d) => `${hashOf(d)} added, ${size(d.file?.size ?? d.size)}`,
   blob_removed: (d) => `${hashOf(d)} removed`,
   blob_state: (d) => `${hashOf(d)} is ${d.state}`,
-  file: (d, peerName) => `${d.name} ${d.deleted ? 'deleted' : 'written'} by ${d.writer_name || peerName(d.writer)}${d.deleted ? '' : `, ${size(d.size)}`}`,
+  file: (d, peerName) => (d.name === null ? 'many files have changed'
+    : `${d.name} ${d.deleted ? 'deleted' : 'written'} by ${d.writer_name || peerName(d.writer)}${d.deleted ? '' : `, ${size(d.size)}`}`),
   transfer: (d) => `${hashOf(d)} ${d.state}` +
     (d.size ? `, ${percent(d.bytes_done, d.size)}%` : '') +
     (d.error ? `: ${reasonOf(d)}` : ''),

@@ -163,7 +163,7 @@ export function happenings(
   { transfers, uploads, peers, blobs, images = [], members = [], configs = [], events = [], halted = [], nameOf }, most) {
   const byId = new Map(members.map((m) => [m.id, m]));
   const ended = transfers.filter((t) => t.state === 'completed' || t.state === 'failed');
-  const files = events.filter((e) => e.type === 'file');
+  const files = events.filter((e) => e.type === 'file' && e.data.name);
   const listedOtherwise = new Set([...transfers, ...images, ...configs, ...files.map((e) => e.data)].map((it) => it.hash));
   const all = [
     ...ended.filter((t) => t.state === 'failed' || t.bytes_fetched > 0).map(ofTransfer),

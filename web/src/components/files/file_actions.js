@@ -1,6 +1,6 @@
 // Actions on the cluster's files. Each change is conditional on the version that its dialog showed.
 import { html } from 'htm/preact';
-import { baseName, labelOf, nameBytes, typedName } from '../../lib/file_names.js';
+import { baseName, bytesOf, labelOf, nameBytes, typedName } from '../../lib/file_names.js';
 import { visible } from '../../lib/format.js';
 import { ownName, titleOf } from '../../lib/names.js';
 import { reasonOf } from '../../lib/failures.js';
@@ -66,7 +66,8 @@ const Replaced = ({ of }) => html`<p>This replaces the current version: <${Versi
 
 /** @param {Rest.ListedFile} former */
 async function restore(former) {
-  const { hash, kind, mode, mtime, file_name } = former;
+  const { hash, kind, mode, mtime } = former;
+  const content = { hash, kind, mode, mtime, file_name: bytesOf(former.file_name, former.file_name_b64) };
   const name = nameBytes(former);
   const current = await findFile(name);
   await ask({
@@ -74,7 +75,7 @@ async function restore(former) {
     body: html`<div class="wrap"><p>This version becomes current again: <${Version} of=${former} />.</p>
       ${current && html`<${Replaced} of=${current} />`}</div>`,
     async run() {
-      await ifUnchanged(putFile(name, { hash, kind, mode, mtime, file_name }, current), former.name);
+      await ifUnchanged(putFile(name, content, current), former.name);
       say(`${former.name} was restored`);
     },
   });

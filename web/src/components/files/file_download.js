@@ -1,20 +1,20 @@
 // Downloads to the browser's machine. A folder arrives as an archive.
 import { html } from 'htm/preact';
 import { visible } from '../../lib/format.js';
-import { asProblem, hint, send } from '../../api/client.js';
+import { asProblem, send } from '../../api/client.js';
 import { ask } from '../controls.js';
 
 /** @type {(href: string, name: string) => void} */
 const save = (href, name) => Object.assign(document.createElement('a'), { href, download: name }).click();
 
 /**
- * A browser does not show why a download failed, so the node is asked first. Only a GET has the reason.
- * `path` has a query.
+ * A browser does not show why a download failed, so the node is asked first. A HEAD would neither fetch the
+ * content nor give the reason. `path` has a query.
  * @type {(path: string, name: string) => Promise<void>}
  */
 export async function download(path, name) {
   try {
-    if (!await hint(send('HEAD', path))) await (await send('GET', path)).body?.cancel();
+    await (await send('GET', path)).body?.cancel();
     save(path, name);
   } catch (error) {
     const { code, message } = asProblem(error);
