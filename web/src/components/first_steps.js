@@ -15,7 +15,7 @@ import { fileActions } from './files/file_actions.js';
 import { ActionButton } from './files/file_parts.js';
 import { Card } from './page.js';
 
-/** Only a member finds the file by its name. @param {{ file: Rest.ListedFile }} props */
+/** Only a member finds the file by its name. @param {{ file: Rest.FileEntry }} props */
 function HowToFetch({ file }) {
   if ((machines.value?.length ?? 0) < 2) return html`
     <p>Share the file to get a command for the other node.</p>

@@ -54,7 +54,7 @@ export const ownList = () => ({ local: isOwnList.value ? 'true' : '' });
  * @param {Query & { limit: number }} filter
  */
 export async function readFiles(prefix, filter) {
-  /** @type {Rest.ListedFile[]} */
+  /** @type {Rest.FileEntry[]} */
   const items = [];
   for (let { cursor } = filter; ;) {
     const page = await call('GET', routes.files(prefix, { ...ownList(), ...filter, cursor, limit: filter.limit - items.length }));
@@ -73,17 +73,17 @@ export async function findFile(name) {
 // ---- writing ----------------------------------------------------------------
 
 /** The condition that the name still has this version; null: that it has none.
- * @type {(shown: Rest.ListedFile | null) => Record<string, string>} */
+ * @type {(shown: Rest.FileEntry | null) => Record<string, string>} */
 const unchanged = (shown) => ({ [shown ? 'If-Match' : 'If-None-Match']: shown ? `"${shown.hash}"` : '*' });
 
 /**
  * Gives a name to the content `content.hash`. `shown` is the version that the user has agreed to replace, or null for none.
  * Without it, the node refuses to replace the file of another member (`foreign_file`).
- * @type {(name: string, content: Query, shown?: Rest.ListedFile | null) => Promise<{ previous: Rest.ListedFile | null }>}
+ * @type {(name: string, content: Query, shown?: Rest.FileEntry | null) => Promise<{ previous: Rest.FileEntry | null }>}
  */
 export const putFile = (name, content, shown) => edit(shown === undefined
   ? call('PUT', routes.file(name, { ...content, only_own: 'true' }))
   : call('PUT', routes.file(name, content), undefined, unchanged(shown)));
 
-/** @param {Rest.ListedFile} shown */
+/** @param {Rest.FileEntry} shown */
 export const deleteFile = (shown) => call('DELETE', routes.file(nameBytes(shown)), undefined, unchanged(shown));

@@ -37,7 +37,7 @@ import { isConsumer } from './login.js';
  * @property {(() => void) | null} abort
  * @property {Problem | null} problem
  * @property {{ hash: string, created: boolean } | null} result the content, once the node has it
- * @property {Rest.ListedFile | null} [previous] the version that it has replaced, or while 'asking' would replace
+ * @property {Rest.FileEntry | null} [previous] the version that it has replaced, or while 'asking' would replace
  */
 
 const atOnce = 2;
@@ -308,7 +308,7 @@ function startWaiting() {
 
 /**
  * Writes the name. Replacing the version of another member needs the user's consent to that version, `shown`.
- * @type {(u: Upload, hash: string, shown?: Rest.ListedFile | null) => Promise<Partial<Upload>>}
+ * @type {(u: Upload, hash: string, shown?: Rest.FileEntry | null) => Promise<Partial<Upload>>}
  */
 async function writeName({ target, isFolder }, hash, shown) {
   try {

@@ -25,20 +25,20 @@ export const whyReadOnly = () => whyNot('blobs:write') || whyNotOnConsumer();
 
 // ---- the content ------------------------------------------------------------
 
-/** @param {Rest.ListedFile} file */
+/** @param {Rest.FileEntry} file */
 export const savedName = (file) => `${baseName(file.file_name ?? file.name)}${file.kind === 'folder' ? '.zip' : ''}`;
 
-/** @param {Rest.ListedFile} file */
+/** @param {Rest.FileEntry} file */
 export const contentPath = (file) =>
   routes.file(nameBytes(file), { ...ownList(), download: savedName(file), format: file.kind === 'folder' ? 'zip' : '' });
 
-/** The fields of a transfer of the file's content. @type {(file: Rest.ListedFile) => Rest.TransferStart} */
+/** The fields of a transfer of the file's content. @type {(file: Rest.FileEntry) => Rest.TransferStart} */
 export const contentOf = ({ hash, kind }) => ({ hash, format: kind === 'folder' ? 'hash_seq' : 'raw' });
 
-/** @type {(file: Rest.ListedFile, blob: Rest.File) => Shareable} */
+/** @type {(file: Rest.FileEntry, blob: Rest.File) => Shareable} */
 export const shareableOf = (file, blob) => ({ ...blob, name: file.name, listedAs: nameBytes(file) });
 
-/** A ticket leads to this node, so the node first fetches content that it lacks. @param {Rest.ListedFile} file */
+/** A ticket leads to this node, so the node first fetches content that it lacks. @param {Rest.FileEntry} file */
 async function fetchBlob(file) {
   if ((await findBlob(file.hash))?.state !== 'complete') {
     let transfer = await call('POST', routes.transfers(), { ...contentOf(file), keep: 'cache' });
@@ -61,10 +61,10 @@ async function ifUnchanged(change, name) {
       { hint: 'Check the present version, and then start again.' });
 }
 
-/** @param {{ of: Rest.ListedFile }} props */
+/** @param {{ of: Rest.FileEntry }} props */
 const Replaced = ({ of }) => html`<p>This replaces the current version: <${Version} of=${of} />. It becomes a former version.</p>`;
 
-/** @param {Rest.ListedFile} former */
+/** @param {Rest.FileEntry} former */
 async function restore(former) {
   const { hash, kind, mode, mtime } = former;
   const content = { hash, kind, mode, mtime, file_name: bytesOf(former.file_name, former.file_name_b64) };
@@ -81,7 +81,7 @@ async function restore(former) {
   });
 }
 
-/** @param {Rest.ListedFile} former */
+/** @param {Rest.FileEntry} former */
 export const restoreAction = (former) => action('Restore…', 'Restoring', whyReadOnly(), () => restore(former));
 
 /** Enters content of this node in the cluster's list. @param {Rest.File} blob */
@@ -103,7 +103,7 @@ export const keepAsFile = (blob) => ask({
 
 const mostDeleted = 1000; // files below one prefix
 
-/** The files that a row stands for. @param {Rest.ListedFile} row */
+/** The files that a row stands for. @param {Rest.FileEntry} row */
 async function filesOf(row) {
   if (row.hash) return [row];
   const { items, next } = await readFiles(nameBytes(row), { limit: mostDeleted });
@@ -111,7 +111,7 @@ async function filesOf(row) {
   return items;
 }
 
-/** @type {(rows: Rest.ListedFile[], onConfirmed?: () => void) => Promise<void>} */
+/** @type {(rows: Rest.FileEntry[], onConfirmed?: () => void) => Promise<void>} */
 async function deleteFiles(rows, onConfirmed) {
   const files = (await Promise.all(rows.map(filesOf))).flat();
   const what = titleOfAll(files.map((it) => visible(it.name)));
@@ -139,7 +139,7 @@ export const newFolder = () => ask({
 
 /**
  * The actions on these rows of the list. Share applies to the first one. Only Delete accepts prefixes.
- * @param {Rest.ListedFile[]} files
+ * @param {Rest.FileEntry[]} files
  * @param {() => void} [onDelete] runs when the user has confirmed the deletion
  */
 export function fileActions(files, onDelete) {

@@ -29,7 +29,7 @@ function FormerVersions({ name }) {
     </section>`;
 }
 
-/** @param {{ file: Rest.ListedFile }} props */
+/** @param {{ file: Rest.FileEntry }} props */
 function FileDetails({ file }) {
   const { share, download, send, remove } = fileActions([file]);
   const local = useHint(async () => ({ blob: await findBlob(file.hash) }), { on: [...blobEvents, 'transfer'], keys: [file.hash] });

@@ -25,11 +25,11 @@ import { UnfinishedUploads } from './file_unfinished.js';
 
 const pageSize = 100;
 
-/** The name without the prefix that the breadcrumb shows. @param {Rest.ListedFile} file */
+/** The name without the prefix that the breadcrumb shows. @param {Rest.FileEntry} file */
 const shortName = (file) => labelOf(nameBytes(file).slice(place.value.prefix.length));
 
 /** A row without a hash stands for all names with its prefix.
- * @param {{ file: Rest.ListedFile, isChosen: boolean, onChoose: () => void }} props */
+ * @param {{ file: Rest.FileEntry, isChosen: boolean, onChoose: () => void }} props */
 function FileRow({ file, isChosen, onChoose }) {
   const { hash, kind } = file;
   const name = nameBytes(file);
@@ -52,15 +52,15 @@ function FileRow({ file, isChosen, onChoose }) {
     </tr>`;
 }
 
-/** @param {{ rows: Rest.ListedFile[] }} props */
+/** @param {{ rows: Rest.FileEntry[] }} props */
 function FileTable({ rows }) {
   // The selection spans pages, so it keeps each file as it was last shown.
-  const [chosen, setChosen] = useState(/** @type {Map<string, Rest.ListedFile>} */ (new Map()));
+  const [chosen, setChosen] = useState(/** @type {Map<string, Rest.FileEntry>} */ (new Map()));
   const files = rows.filter((it) => it.hash);
-  /** @param {Rest.ListedFile} file */
+  /** @param {Rest.FileEntry} file */
   const isChosen = (file) => chosen.has(nameBytes(file));
   for (const file of files.filter(isChosen)) chosen.set(nameBytes(file), file);
-  /** @param {Rest.ListedFile[]} some */
+  /** @param {Rest.FileEntry[]} some */
   const toggle = (some) => {
     const isOn = !some.every(isChosen);
     for (const file of some) {
@@ -85,7 +85,7 @@ function FileTable({ rows }) {
     </table>`;
 }
 
-/** @type {Columns<Rest.ListedFile>} */
+/** @type {Columns<Rest.FileEntry>} */
 const formerColumns = [
   { title: 'Name', cell: (it) => html`<span class="named file-name"><${Icon} name=${it.kind} />${shortName(it)}</span>` },
   { title: 'Size', className: 'num', cell: (it) => html`<${SizeOrProgress} of=${it} />` },
@@ -137,7 +137,7 @@ export function FileList() {
           onText=${(/** @type {string} */ text) => location.replace(listHref({ view, prefix, q: text }))} /></div>`}>
         ${!rows ? html`<${ListPending} of=${loaded} what="the files" />` : html`
           ${!rows.length ? html`<${NoFiles} />` : isFormer ? html`<${Table} label="Former versions" rows=${rows} columns=${formerColumns}
-            keyOf=${(/** @type {Rest.ListedFile} */ it) => `${nameBytes(it)} ${it.time} ${it.hash}`} />` : html`<${FileTable} rows=${rows} />`}
+            keyOf=${(/** @type {Rest.FileEntry} */ it) => `${nameBytes(it)} ${it.time} ${it.hash}`} />` : html`<${FileTable} rows=${rows} />`}
           <${Pager} list=${loaded.list} label="Pages of files" />
           <${OfflineNote} />`}
       <//>

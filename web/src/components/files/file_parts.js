@@ -67,10 +67,10 @@ export function SizeOrProgress({ of }) {
     <${Bar} percent=${done} label=${`Fetched part of ${visible(of.name)}`} /></span>`;
 }
 
-/** @param {Rest.ListedFile} file */
+/** @param {Rest.FileEntry} file */
 export const writerOf = (file) => visible(file.writer_name) || nodeName(file.writer);
 
-/** "3.40 MiB, written by atlas 2 h ago" @param {{ of: Rest.ListedFile }} props */
+/** "3.40 MiB, written by atlas 2 h ago" @param {{ of: Rest.FileEntry }} props */
 export const Version = ({ of }) => html`${size(of.size)}, written by <strong>${writerOf(of)}</strong> <${When} time=${of.time} />`;
 
 /** "a.txt", or "3 files". @type {(titles: string[]) => string} */
