@@ -56,9 +56,9 @@ test('the list of one node', { skip: missing }, async (t) => {
     await put(node, `odd/${encodeURIComponent(odd)}/${encodeURIComponent(odd)}`, 'odd');
     await follow('odd/');
     await follow(`${odd}/`);
-    await follow(odd);
+    await row(odd).getByRole('link').click();
     await page.reload();
-    assert.deepEqual(await download(() => press(drawer, 'Download')).then(([, content]) => content), 'odd');
+    assert.equal((await download(() => press(drawer, 'Download')))[1], 'odd');
     await page.keyboard.press('Escape');
     await until('the row has the focus', () => page.evaluate((text) => document.activeElement.textContent === text, odd));
     await follow('\ufffdt\ufffd/');
@@ -347,6 +347,18 @@ test('the list of a cluster', { skip: missing }, async (t) => {
     await press(dialog, 'Keep');
     await dialog.waitFor({ state: 'detached' });
     assert.equal(await read(cedar, 'inbox/found.txt'), 'without a name');
+  });
+
+  await t.test('Delete on this node names the files that end with the content, and spares those of others', async () => {
+    const { hash } = await put(atlas, 'inbox/%FF.txt', 'without a name');
+    await press(drawer, 'Delete…');
+    await dialog.getByText('on every member').waitFor();
+    assert.match(await dialog.innerText(), /(?=[^]*\ninbox\/found\.txt)(?=[^]*\ninbox\/\ufffd\.txt)/);
+    await press(dialog, 'Cancel');
+    await birch.api('PUT', `/files/inbox/found.txt?hash=${hash}`);
+    await until('atlas knows the new writer', async () => (await atlas.api('GET', '/files/inbox/found.txt?format=entry')).writer === birch.id);
+    await press(drawer, 'Delete…');
+    await page.locator('.notice.error', { hasText: 'a copy of inbox/found.txt, which birch wrote' }).getByRole('button').click();
   });
 
   await t.test('"Try again" repeats a fetch with its name', async () => {

@@ -60,7 +60,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await until('they have tags', async () => (await attic.status(notes)).tags[0] === 'papers/notes.pdf');
     await add('copy.pdf', 1);
     await press('Delete…');
-    assert.match(await page.getByRole('dialog').innerText(), /copy\.pdf[^]*also deleted:\s+notes\.pdf|notes\.pdf[^]*also deleted:\s+copy\.pdf/);
+    assert.match(await page.getByRole('dialog').innerText(), /on every member:(?=[^]*\ncopy\.pdf)(?=[^]*\nnotes\.pdf)/);
     await press('Delete');
     await until('they are gone', async () => (await attic.blobs()).items
       .every((b) => ![notes, odd].includes(b.hash)));

@@ -1,19 +1,20 @@
 // Actions on what this node stores: on one item, or on all selected ones.
 import { html } from 'htm/preact';
-import { baseName } from '../../lib/file_names.js';
+import { baseName, utf8Of } from '../../lib/file_names.js';
 import { count, size, visible } from '../../lib/format.js';
 import { holdsText, ownName, titleOf, userTags } from '../../lib/names.js';
 import { call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { chooseBlobs } from '../../state/blobs.js';
+import { readFiles } from '../../state/files.js';
 import { changeEach, edit } from '../../state/lists.js';
-import { whyNot, whyNotForward } from '../../state/login.js';
-import { isInCluster } from '../../state/node.js';
+import { isConsumer, whyNot, whyNotForward } from '../../state/login.js';
+import { isInCluster, node } from '../../state/node.js';
 import { go, idOn, say } from '../../state/page.js';
 import { ask, confirmLoss, Field } from '../controls.js';
 import { keepAsFile, whyReadOnly } from './file_actions.js';
 import { download, downloadEach } from './file_download.js';
-import { action } from './file_parts.js';
+import { action, writerOf } from './file_parts.js';
 import { sendFiles } from './file_send.js';
 import { shareFile } from './file_share.js';
 
@@ -93,9 +94,20 @@ const NAMES_LISTED = 64;
 const HIDDEN_HOLDS = ['document', 'base', 'overlay', 'use', 'doubt'];
 
 /**
+ * The files of the cluster's list that have this content. A hold has their name, unless that is not UTF-8.
+ * @type {(file: Rest.File, holds: Rest.Hold[]) => Promise<Rest.FileEntry[]>}
+ */
+async function listedFiles({ hash, content }, holds) {
+  const names = new Set(isConsumer.value ? [] : holds.flatMap(({ kind, name }) => (name && /^(file|folder|tag)$/.test(kind) ? name : [])));
+  const pages = await Promise.all([...names].map((name) =>
+    readFiles(utf8Of(name.split('\ufffd')[0]), { local: 'true', limit: name.includes('\ufffd') ? 1000 : 1 })));
+  return pages.flatMap((it) => it.items).filter((it) => it.hash === hash || it.hash === content);
+}
+
+/**
  * Identical files share one row, which shows only one of their names. If anything else needs the content,
  * only the names are removed.
- * @typedef {{ file: Rest.File, names: string[], needs: Rest.Hold[], keepsContent: boolean }} Deletion
+ * @typedef {{ file: Rest.File, names: string[], listed: string[], needs: Rest.Hold[], keepsContent: boolean }} Deletion
  * @param {Rest.File} file
  * @returns {Promise<Deletion>}
  */
@@ -104,7 +116,12 @@ async function planDeletion(file) {
     find(call('GET', routes.blobHolds(file.hash)), 'blob_not_found')]);
   const [names, holds] = [status?.names ?? [], held?.holds ?? []];
   const needs = holds.filter(({ kind, hash }) => (hash !== file.hash && kind !== 'cache') || HIDDEN_HOLDS.includes(kind));
-  return { file, names, needs, keepsContent: needs.length > 0 && names.length > 0 };
+  const listed = await listedFiles(file, holds);
+  const foreign = listed.find((it) => it.writer !== node.value?.id);
+  if (foreign)
+    throw Object.assign(new Error(`This node keeps a copy of ${visible(foreign.name)}, which ${writerOf(foreign)} wrote.`),
+      { hint: 'To delete the file in the whole cluster, use “All files”.' });
+  return { file, names, listed: listed.map((it) => it.name), needs, keepsContent: needs.length > 0 && names.length > 0 };
 }
 
 /** @param {Deletion} deletion */
@@ -130,23 +147,27 @@ async function deleteFiles(chosen) {
   /** @type {Deletion[]} */
   const deletions = [];
   for (let at = 0; at < files.length; at += 10) deletions.push(...await Promise.all(files.slice(at, at + 10).map(planDeletion)));
-  const otherNames = deletions.flatMap(({ file, names }) => (names.length > 1 ? names.filter((name) => name !== file.name) : []));
+  const listed = [...new Set(deletions.flatMap((it) => it.listed))];
+  const otherNames = deletions.flatMap(({ file, names }) => names.filter((name) => names.length > 1 && name !== file.name && !listed.includes(name)));
   const freed = deletions.filter((it) => !it.keepsContent).map((it) => it.file);
   const answer = await confirmLoss({
-    title: `Delete ${what} on this node?`, confirm: 'Delete',
+    title: `Delete ${what}?`, confirm: 'Delete',
     lost: html`
       <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
         <li key=${file.hash}>${titleOf(file)} <span class="muted">${amountOf(file)}</span>
           ${holdsText(file) && ` (${holdsText(file)})`}
           ${isInCluster() && file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
         ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>
+      ${listed.length > 0 && html`
+        <p><strong>These names are deleted from “All files”, on every member:</strong></p>
+        <ul class="chosen-list">${listed.map((name) => html`<li>${visible(name)}</li>`)}</ul>`}
       ${otherNames.length > 0 && html`
         <p><strong>These files have the same content, and are also deleted:</strong></p>
         <ul class="chosen-list">${otherNames.map((name) => html`<li>${visible(name)}</li>`)}
           ${otherNames.length >= NAMES_LISTED - 1 && html`<li class="muted">and any older names</li>`}</ul>`}
       ${deletions.filter((it) => it.needs.length > 0).map(describeNeeds)}
       <p>${freed.some((file) => file.kind === 'folder') && 'Up to '}${size(freed.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
-        ${' '}Other nodes keep their copies.
+        ${!listed.length && ' Other nodes keep their copies.'}
         ${freed.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
       ${tags.length > 0 && html`<p>These tags are also removed:
         ${tags.map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
