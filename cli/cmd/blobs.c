@@ -234,7 +234,7 @@ static const struct opt prune_options[] = {
 
 const struct cmd blobs_commands[] = {
     {.name = "ls",
-     .synopsis = "[PREFIX | FOLDER]",
+     .synopsis = "[PREFIX]",
      .summary = "list the files and folders of the cluster",
      .help =
          "List the files and folders of the cluster, or those whose names\n"
@@ -245,8 +245,10 @@ const struct cmd blobs_commands[] = {
          "time\n"
          "at which the version ended. --quiet prints only the hashes.\n"
          "\n"
-         "With FOLDER, such as photos or photos/2026, list its entries. In a\n"
-         "pipe, the fields are kind, size, number of files, hash and name.\n"
+         "If PREFIX is a folder, such as photos or photos/2026, list its\n"
+         "entries. In a pipe, the fields are then kind, size, number of "
+         "files,\n"
+         "hash and name.\n"
          "\n"
          "--here lists what this node stores, including downloads and blobs\n"
          "without a name. In a pipe, the fields are hash, size, stored bytes,\n"

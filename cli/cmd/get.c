@@ -981,6 +981,9 @@ static enum err find_named(struct cli *c, const struct opts *o,
         return find_image(c, o, word, out, em);
     if (resolved.is_unknown)
         explain_word(c, o, word, em);
+    else if (e == ERR_NOT_FOUND && how.owner != NULL && !resolved.is_deleted &&
+             api_hint_lacks_cluster(c))
+        err_set(em, "--owner needs a cluster.\n" RESOLVE_SHARE_OR_JOIN);
     if (e != ERR_OK)
         return e;
     memcpy(out->hash, resolved.hash, sizeof out->hash);

@@ -44,9 +44,10 @@ void files_format_count(uint64_t items, uint64_t folders,
 
 /* ---- folder.c ---- */
 
-/* `firn ls FOLDER`. `path` is the name of a folder of the cluster, or a directory inside one. */
-ERR_RESULT enum err folder_list_in_cluster(struct cli *c, const char *path,
-                                           bool is_local, struct errmsg *em);
+/* `firn ls FOLDER`. `path` is `name`, which is a folder of the cluster, or a directory inside it. */
+ERR_RESULT enum err folder_list_in_cluster(struct cli *c, const char *name,
+                                           const char *path, bool is_local,
+                                           struct errmsg *em);
 
 /* The same for a folder that only this node knows. `word` is a hash or a name, optionally followed by a
  * path. */

@@ -253,7 +253,15 @@ static struct level start_level(struct cli *c, const char *hash)
                           .is_sized = true};
 }
 
-enum err folder_list_in_cluster(struct cli *c, const char *path, bool is_local,
+static void explain_no_folder(const char *name, const char *below,
+                              struct errmsg *em)
+{
+    err_set(em, "No folder \"%s\" in \"%s\". See `firn ls %s`.", below, name,
+            shell_word(name).text);
+}
+
+enum err folder_list_in_cluster(struct cli *c, const char *name,
+                                const char *path, bool is_local,
                                 struct errmsg *em)
 {
     struct level l = start_level(c, NULL);
@@ -264,6 +272,13 @@ enum err folder_list_in_cluster(struct cli *c, const char *path, bool is_local,
     path_query(&p, "format", "json");
     path_query(&p, "local", is_local ? "true" : NULL);
     e = pages_walk(c, &p, print_entry, &l, em);
+    /* The node refuses to list a file. */
+    if (file_name_is_below(path, name) &&
+        api_is_absent(c, e, API_ABSENT("file_not_found", "invalid_request"),
+                      em)) {
+        explain_no_folder(name, path + strlen(name) + 1, em);
+        return ERR_NOT_FOUND;
+    }
     if (e == ERR_OK && l.is_table)
         print_sum(&l);
     return e;
@@ -294,8 +309,7 @@ enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
                 ? list_level(&l, is_inside ? name : NULL, below, em)
                 : list_file(&l, found.name, em);
         if (e == ERR_NOT_FOUND && *below != '\0')
-            err_set(em, "No folder \"%s\" in \"%s\". See `firn ls %s`.", below,
-                    name, shell_word(name).text);
+            explain_no_folder(name, below, em);
     }
     if (e == ERR_OK && l.is_table)
         print_sum(&l);

@@ -89,13 +89,17 @@ static void put_row(struct name_listing *l, const json_t *item,
 static void print_fields(const struct name_listing *l, const json_t *item,
                          const char *name)
 {
-    const char *const fields[] = {api_str(item, "time"), name_writer(item),
-                                  api_str(item, "kind"), api_str(item, "mode"),
-                                  name,                  api_str(item, "ended")};
+    const char *const fields[] = {api_str(item, "time"),
+                                  name_writer(item),
+                                  api_str(item, "kind"),
+                                  api_str(item, "mode"),
+                                  name,
+                                  api_str(item, "ended")};
 
     term_put(stdout, api_str(item, "hash"));
     printf("\t%" PRIu64, api_u64(item, "size", 0));
-    for (size_t i = 0; i < sizeof fields / sizeof *fields - !l->is_former; i++) {
+    for (size_t i = 0; i < sizeof fields / sizeof *fields - !l->is_former;
+         i++) {
         putchar('\t');
         term_put(stdout, fields[i]);
     }
@@ -132,7 +136,8 @@ static enum err print_table(struct name_listing *l)
     files_format_count(l->items, l->folders, count);
     human_size(l->bytes, size);
     if (l->is_former)
-        cli_note(l->c, "To restore a version: firn add --name NAME --hash HASH");
+        cli_note(l->c,
+                 "To restore a version: firn add --name NAME --hash HASH");
     else
         cli_note(l->c, "%s, %s", count, size);
     return e;
@@ -192,9 +197,11 @@ static enum err list_word(struct cli *c, const struct opts *o, const char *word,
     json_auto_t *item = NULL;
     bool is_deleted, has_items = false;
     enum err e = resolve_find_file(c, name, &how, &item, &is_deleted, em);
+    char found[FILE_NAME_SIZE];
 
+    resolve_item_name(item, found);
     if (e == ERR_OK && strcmp(api_str(item, "kind"), "folder") == 0)
-        return folder_list_in_cluster(c, name, how.is_local, em);
+        return folder_list_in_cluster(c, found, name, how.is_local, em);
     if (e == ERR_OK && strlen(word) <= FILE_NAME_MAX)
         e = list_names(c, o, word, &has_items, em);
     if (e != ERR_OK || has_items)
@@ -218,7 +225,7 @@ static enum err check_options(const struct opts *o, bool is_here,
         (opts_args(o) > 0 || is_here || is_of_list || opts_has(o, "long")))
         err_set(em, "--why takes one file, and no other option of `firn ls`.");
     else if (opts_args(o) > 0 && (opts_has(o, "state") || opts_has(o, "tag")))
-        err_set(em, "--state and --tag cannot be combined with FOLDER.");
+        err_set(em, "--state and --tag cannot be combined with a name.");
     else if (is_here && is_of_list)
         err_set(em, "--former and --local apply to the cluster's list, but "
                     "--here, --state and --tag list what this node stores.");
