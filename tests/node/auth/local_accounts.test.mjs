@@ -267,7 +267,7 @@ test('firn survives the owner token of an earlier node at the same address', asy
   await node.stopAndRestart({ sameHttp: true });
   // A stream cannot be sent a second time.
   await node.succeed(['add', '--tag', 'piped', '-'], { env, input: 'bytes' });
-  assert.match(await node.output(['ls'], { env }), /piped/);
+  assert.match(await node.output(['ls', '--here'], { env }), /piped/);
   assert.deepEqual((await node.api('GET', '/audit')).items.filter((it) => it.status >= 400), []);
   await node.fails(['dashboard'], code.failed, /needs the owner token/, { env });
 });

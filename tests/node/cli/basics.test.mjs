@@ -39,7 +39,7 @@ test('the client with real nodes', async (t) => {
       assert.ok(got.bytes.equals(bytes), `${size} bytes`);
       await a.succeed(['get', hash, '-o', join(dir, 'out')]);
       assert.ok(readFileSync(join(dir, 'out')).equals(bytes));
-      assert.match(await a.output(['ls']),
+      assert.match(await a.output(['ls', '--here']),
         new RegExp(`^${hash}\t${size}\t${size}\tcomplete\t$`, 'm'));
     }
   });
@@ -187,7 +187,7 @@ test('the client with real nodes', async (t) => {
   });
 
   await t.test('the shell is offered hashes, ids and tags', async () => {
-    const listed = (await b.output(['ls', '-q'])).split('\n').sort();
+    const listed = (await b.output(['ls', '--here', '-q'])).split('\n').sort();
     const offered = (await b.output(['__complete', 'blobs'])).split('\n').sort();
     assert.deepEqual(offered, listed);
     assert.ok((await b.output(['__complete', 'tags'])).split('\n').includes('mine'));

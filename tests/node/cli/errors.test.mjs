@@ -112,7 +112,7 @@ test('an error names the command and its argument; an internal error names the r
     assert.equal(rm.code, code.failed);
     assert.equal(rm.err, `firn: rm ${hash}: The tag base keeps it.\n` +
       '      `firn ls --why` lists what needs the file.\n');
-    await fake.fails(['ls'], code.failed, /A check failed\.\n[^]*under request abcdef-1\./);
+    await fake.fails(['ls', '--here'], code.failed, /A check failed\.\n[^]*under request abcdef-1\./);
   });
 
 test('text from the node cannot control the terminal', async (t) => {
@@ -121,20 +121,21 @@ test('text from the node cannot control the terminal', async (t) => {
     'GET /api/v1/blobs': { json: { items: [
       { hash, size: 1, state: 'complete', held_bytes: 1, tags: [evil, 'a,b'] },
     ], next: null } },
+    'GET /api/v1/files': { json: { items: [{ hash, size: 1, kind: 'file', name: evil, writer_name: evil }], next: null } },
     'GET /api/v1/transfers': { json: { items: [transfer({
       state: 'failed', error: { code: 'reset', detail: evil },
     })], next: null } },
     'GET /api/v1/node': { json: { id: evil, version: evil, addresses: [evil] } },
     [`DELETE /api/v1/blobs/${hash}`]: problem(409, evil, evil, evil),
   });
-  for (const args of [['ls'], ['transfers'], ['node'], ['rm', hash],
+  for (const args of [['ls'], ['ls', '--here'], ['transfers'], ['node'], ['rm', hash],
     ['ls', '--json'], ['transfers', '--json'], ['node', '--json']]) {
     const piped = await fake.cli(args);
     assert.doesNotMatch(piped.out + piped.err, /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202e]/);
     const { screen } = await fake.terminal(args);
     assert.doesNotMatch(screen, /\u001b\[2J|\u001b\]|\u202e|\u0085/);
   }
-  const [blob] = lines((await fake.cli(['ls', '--json'])).out);
+  const [blob] = lines((await fake.cli(['ls', '--here', '--json'])).out);
   assert.equal(blob.tags[0], evil);
   const words = await fake.cli(['__complete', 'blobs']);
   assert.equal(words.out, hash + '\n');

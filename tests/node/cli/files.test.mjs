@@ -30,7 +30,7 @@ const screenOf = async (node, args, options) =>
   (await node.terminal(args, { columns: 120, ...options })).screen;
 
 async function startMember(name) {
-  const node = await startNode(scope, { name, cli: { cwd } });
+  const node = await startNode(scope, { name, args: ['--files.copies=1'], cli: { cwd } });
   if (atlas === undefined) {
     await node.api('POST', '/cluster');
   } else {
@@ -71,24 +71,21 @@ async function assertListsPhotos(node) {
   assert.equal((await node.succeed(['ls', '-q', 'photos/2026/'])).out, 'cat.jpg\n');
   await assertFails(node, ['ls', 'photos/2025'], code.notFound,
     'No folder "2025" in "photos". See `firn ls photos`.');
-  await assertFails(node, ['ls', 'nope/x'], code.notFound, 'No file or folder "nope" on this node. See `firn ls`.');
+  await assertFails(node, ['ls', 'nope/x'], code.notFound, 'No file or folder "nope". See `firn ls`.');
 }
 
-test('ls and status show one row with the size of all files', async () => {
-  assert.match(await screenOf(atlas, ['ls']),
-    /NAME\s+3\.00 MiB +100% +\w{12} +disk\.qcow2, photos \(3 files\)\s+1 folder, 3\.00 MiB\s*$/);
-  assert.match(await screenOf(atlas, ['status']), /files +1 folder, 3\.00 MiB/);
-  const [[hash, ...rest], ...more] = await fields(atlas, ['ls', '--long']);
-  assert.deepEqual([rest, more], [['3145732', '3', 'complete', 'folder', '', 'disk.qcow2, photos'], []]);
-  assert.deepEqual(await fields(atlas, ['ls']), [[hash, '128', '128', 'complete', '']]);
+test('ls --here and status show a folder as one row with the size of all files', async () => {
+  assert.match(await screenOf(atlas, ['ls', '--here']), /3\.00 MiB +100% +\w{12} +photos \(2 files\)/);
+  assert.match(await screenOf(atlas, ['status']), /files +1 file and \d folders?, .* on this node/);
+  const [hash, ...rest] = (await fields(atlas, ['ls', '--here', '--long'])).find((row) => row[6] === 'photos');
+  assert.deepEqual(rest, ['3145728', '2', 'complete', 'folder', '', 'photos']);
+  assert.deepEqual((await fields(atlas, ['ls', '--here'])).find((row) => row[0] === hash), [hash, '96', '96', 'complete', '']);
 });
 
 test('ls lists a folder that was sent together with a file', async () => {
   await assertListsPhotos(atlas);
   assert.match(await screenOf(atlas, ['ls', 'photos']),
     /2\.00 MiB +2026\/ \(1 file\)\s+1\.00 MiB +dog\.jpg\s+latest -> dog\.jpg\s+2 files, 3\.00 MiB/);
-  await assertFails(atlas, ['rm', 'photos'], code.failed,
-    'rm photos: The folder is part of "disk.qcow2, photos". Remove that instead.');
 });
 
 test('a member gets that folder alone', async (t) => {
@@ -97,12 +94,10 @@ test('a member gets that folder alone', async (t) => {
   assert.deepEqual(readdirSync(dir), ['photos']);
   assert.deepEqual(readFileSync(join(dir, 'photos', 'latest')), readFileSync(join(cwd, 'photos', 'dog.jpg')));
   const screen = await until('atlas responds in time', async () => {
-    const text = await screenOf(birch, ['ls', '--long']);
+    const text = await screenOf(birch, ['ls', '--here', '--long']);
     return !text.includes('search is incomplete') && text;
   });
   assert.match(screen, /NAME\s+3\.00 MiB +100% +\w{12} +photos \(2 files\) +\(cached\) +on birch, atlas\s+1 folder/);
-  await assertFails(birch, ['get', 'photos/2026'], code.notFound, 'get photos/2026: A part of a folder cannot be ' +
-    'downloaded by its path. Run `firn get photos` for the whole folder.');
 });
 
 test('a downloaded folder has an expected size, and ls finds the folders in it', async (t) => {
@@ -155,28 +150,30 @@ test('shares need the scopes of what is shared', async () => {
     assert.equal((await atlas.call('DELETE', `/api/v1/shares/${id}`, as)).status, status);
 });
 
-test('rm of the whole frees the folder inside it', async () => {
-  await atlas.succeed(['rm', 'disk.qcow2, photos', 'motd.txt']);
-  await until('nothing is stored for folders', async () =>
-    (await atlas.api('GET', '/storage')).by.collections.blobs === 0);
+test('rm of the files of one ticket lets prune free them', async () => {
+  await atlas.succeed(['rm', 'disk.qcow2', 'photos', 'motd.txt']);
+  await until('nothing is stored for folders', async () => {
+    await atlas.succeed(['prune']);
+    return (await atlas.api('GET', '/storage')).by.collections.blobs === 0;
+  });
   assert.deepEqual((await atlas.api('GET', '/resolve?what=photos')).matches, []);
 });
 
 test('events show a folder as one line', async (t) => {
   const { next } = await atlas.api('GET', '/events?wait=0', { headers: { accept: 'application/json' } });
-  await atlas.succeed(['send', 'motd.txt']);
-  await atlas.succeed(['rm', 'motd.txt']);
   await atlas.succeed(['add', 'photos']);
-  const child = guard(spawn('script', ['-qec', `exec '${program}' events --types blob_added,blob_removed --since ${next}`,
+  const child = guard(spawn('script', ['-qec', `exec '${program}' events --types blob_added,blob_removed,file --since ${next}`,
     '/dev/null'], { env: { ...process.env, SHELL: '/bin/sh', FIRN_URL: atlas.url(''), ...atlas.cliOptions.env } }));
   let screen = '';
   child.stdout.on('data', (text) => { screen += text; });
   t.after(() => child.kill());
-  await until('the folder is shown', () => screen.includes('photos'));
+  await until('the folder is shown', () => screen.includes('by atlas'));
   await atlas.succeed(['rm', 'photos']);
+  await atlas.succeed(['prune']);
   await until('its removal is shown', () => /blob_removed +photos\s/.test(screen));
   assert.deepEqual(screen.trim().split(/\r?\n/).map((line) => line.split(/ +/).slice(1).join(' ')),
-    ['blob_added motd.txt', 'blob_removed motd.txt', 'blob_added photos (2 files) 3.00 MiB', 'blob_removed photos']);
+    ['blob_added photos (2 files) 3.00 MiB', 'file photos/ 3.00 MiB by atlas', 'file photos deleted by atlas',
+      'blob_removed photos']);
 });
 
 test('deleting a file or folder ends its share', async (t) => {
@@ -193,8 +190,8 @@ test('deleting a file or folder ends its share', async (t) => {
   await atlas.succeed(['rm', 'disk.qcow2', 'secret']);
   await atlas.succeed(['send', 'disk.qcow2', 'photos']);
   await atlas.succeed(['ticket', 'photos']);
-  await atlas.succeed(['rm', 'disk.qcow2, photos']);
-  await until('the share of the inner folder has ended', async () => (await atlas.succeed(['shares'])).out === '');
+  await atlas.succeed(['rm', 'photos']);
+  await until('both shares have ended', async () => (await atlas.succeed(['shares'])).out === '');
 });
 
 test('get shows the same size and name as ls', async (t) => {
@@ -211,7 +208,7 @@ test('get shows the same size and name as ls', async (t) => {
   await onBirch('get', 'copy');
   assert.match(await onBirch('get', 'empty'), /empty\/ \(0 files\) written/);
   assert.match(await onBirch('get', 'empty'), /already up to date/);
-  assert.match(await onBirch('ls'), /copy \(1 file\)[^]*empty \(0 files\)/);
+  assert.match(await onBirch('ls', '--here'), /copy \(1 file\)[^]*empty \(0 files\)/);
   const table = await onBirch('transfers');
   assert.doesNotMatch(table, /[0-9a-f]{12}/);
   await birch.succeed(['rm', (await birch.api('GET', '/files?here=true&q=empty')).items[0].hash]);
@@ -220,21 +217,21 @@ test('get shows the same size and name as ls', async (t) => {
   writeFileSync(join(from, 'big'), noise(4 << 20).reverse());
   await atlas.succeed(['add', 'big'], { cwd: from });
   const get = birch.cli(['get', 'big', '--max-rate', '50kB/s'], { cwd: to });
-  await until('the partial file has its name', async () => / \d?\d% +\w{12} +big\s/.test(await onBirch('ls')));
+  await until('the partial file has its name', async () => / \d?\d% +\w{12} +big\s/.test(await onBirch('ls', '--here')));
   await birch.succeed(['cancel', (await birch.api('GET', '/transfers')).items[0].id]);
   await get;
-  assert.match(await onBirch('ls'), / \d?\d% +\w{12} +big\s/);
+  assert.match(await onBirch('ls', '--here'), / \d?\d% +\w{12} +big\s/);
 });
 
-test('rm lists two folders with one name, and get takes the newer one', async (t) => {
+test('rm lists two downloads with one name, and a short hash needs the content', async (t) => {
+  const node = await Firnd.start(t);
   const hashes = [];
   for (const text of ['one', 'three']) {
     const dir = tempDir(t);
     mkdirSync(join(dir, 'album'));
     writeFileSync(join(dir, 'album', 'a'), text);
-    hashes.push(await birch.output(['add', '-q', 'album'], { cwd: dir }));
+    hashes.push(await node.output(['get', '--keep', await birch.output(['send', '-q', 'album'], { cwd: dir })]));
   }
-  assert.match(await screenOf(birch, ['rm', 'album']), /\w{12} +5 B +\d+ (s|min) ago +folder +album/);
-  assert.equal(await atlas.output(['get', 'album'], { cwd: tempDir(t) }), hashes[1]);
+  assert.match(await screenOf(node, ['rm', 'album']), /\w{12} +5 B +\d+ (s|min) ago +folder +album/);
   assert.match((await atlas.cli(['get', hashes[0].slice(0, 12)])).err, /A short hash works only on a node that has/);
 });

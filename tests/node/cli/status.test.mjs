@@ -95,13 +95,13 @@ test('prune does not count the replaced values of a document as files', async (t
   }));
 });
 
-test('ls shows names on a terminal', async (t) => {
+test('ls --here shows names on a terminal', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'disk.img'), Buffer.alloc(2048));
   const hash = (await node.cli(['add', '-q', 'disk.img', '-t', 'base'], { cwd })).out.trim();
   await node.cli(['send', '.'], { cwd });
-  const { screen } = await node.terminal(['ls']);
+  const { screen } = await node.terminal(['ls', '--here']);
   assert.match(screen, new RegExp(`2\\.00 KiB +100% +${hash.slice(0, 12)} +disk\\.img +tagged base`));
   assert.match(screen, /2\.00 KiB +100% +[0-9a-f]{12} +firn-test-\S+ \(1 file\)/);
 });

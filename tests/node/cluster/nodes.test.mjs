@@ -367,7 +367,7 @@ test('firn --node runs a command on another member', async (t) => {
   assert.equal((await birch.blobs()).items.length, 1);
   await ok('get', 'big', '-o', 'copy');
   assert.equal(sha256(readFileSync(join(dir, 'copy'))), sha256(readFileSync(file)));
-  assert.match(await ok('ls'), /complete\tbig/);
+  assert.match(await ok('ls', '--here'), /complete\tbig/);
   await ok('docs', 'new', 'notes');
   await ok('docs', 'set', 'notes', 'greeting', 'hello');
   assert.equal((await ok('docs', 'get', 'notes', 'greeting')).trim(), 'hello');

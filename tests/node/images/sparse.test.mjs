@@ -62,7 +62,7 @@ test('a member that is too full for a dense image takes a larger sparse one', { 
   assert.equal(blob.held_bytes, SIZE);
   assert.ok(isAbout(blob.allocated_bytes, DATA), JSON.stringify(blob));
   assert.ok(isAbout(await b.metric('firn_blob_store_allocated_bytes'), 33 * MIB + DATA));
-  assert.match(await screenOf(a, ['ls']), /512 MiB +100% .*\(2\.\d\d MiB on disk\)/);
+  assert.match(await screenOf(a, ['ls', '--here']), /512 MiB +100% .*\(2\.\d\d MiB on disk\)/);
   assert.match(await screenOf(a, ['images', 'ls']), /ALLOCATED[^]*sparse:1 +raw +512 MiB +2\.\d\d MiB/);
   assert.match((await b.succeed(['status'])).out, /storage +35\.\d MiB used/);
 

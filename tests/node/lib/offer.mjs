@@ -88,7 +88,7 @@ export async function outputs(node, other, dir) {
   const { hash } = await run('add', ['add', file, '--tag', 'one']);
   const far = await other.addBytes(Buffer.alloc(50_000, 'far'));
   await run('connect', ['connect', other.peer], { plain: false });
-  await run('ls', ['ls']);
+  await run('ls', ['ls', '--here']);
   await run('tag', ['tag', 'two', hash]);
   await run('tags', ['tags']);
   await run('ticket', ['ticket', hash]);
