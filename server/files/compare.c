@@ -11,11 +11,13 @@
 #define PAUSE_MAX_MS 30000
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 60000
+#define GREETING_MS 2000 /* how long a new neighbour's digest is awaited */
 
 struct compared_neighbor {
     struct node_id id;
     struct hash announced;
     bool is_due; /* this node may lack entries of the list with that digest */
+    bool awaits_digest; /* the neighbour has not announced one yet */
     struct backoff backoff;
     uint64_t retry_ms; /* by the loop's clock */
 };
@@ -113,24 +115,48 @@ void comparison_tick(struct cluster_files *f)
         start_comparison(f, chosen);
 }
 
+/* NULL: out of memory. */
+static struct compared_neighbor *add_neighbor(struct cluster_files *f,
+                                              const struct node_id *id)
+{
+    struct compared_neighbor *n = calloc(1, sizeof *n);
+
+    if (n == NULL || map_set(&f->comparison.neighbors, id, n) != ERR_OK) {
+        free(n);
+        return NULL;
+    }
+    n->id = *id;
+    backoff_init(&n->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
+    return n;
+}
+
+/* A member that has not noticed this node's restart sends no digest, because it has no new neighbour. */
+void comparison_note_neighbor(struct cluster_files *f,
+                              const struct node_id *neighbor)
+{
+    struct compared_neighbor *n;
+
+    if (map_get(&f->comparison.neighbors, neighbor) != NULL ||
+        (n = add_neighbor(f, neighbor)) == NULL)
+        return;
+    memset(&n->announced, 0xff, sizeof n->announced); /* matches no list */
+    n->is_due = n->awaits_digest = true;
+    n->retry_ms = loop_now_ms(f->node->loop) + GREETING_MS;
+}
+
 void comparison_note_digest(struct cluster_files *f,
                             const struct node_id *neighbor,
                             const struct hash *digest)
 {
-    struct map *neighbors = &f->comparison.neighbors;
-    struct compared_neighbor *n = map_get(neighbors, neighbor);
+    struct compared_neighbor *n = map_get(&f->comparison.neighbors, neighbor);
 
     if (n != NULL && hash_equal(&n->announced, digest))
         return;
-    if (n == NULL) {
-        n = calloc(1, sizeof *n);
-        if (n == NULL || map_set(neighbors, neighbor, n) != ERR_OK) {
-            free(n);
-            return;
-        }
-        n->id = *neighbor;
-        backoff_init(&n->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
-    }
+    if (n == NULL && (n = add_neighbor(f, neighbor)) == NULL)
+        return;
+    if (n->awaits_digest)
+        n->retry_ms = 0;
+    n->awaits_digest = false;
     n->announced = *digest;
     n->is_due = true;
     comparison_tick(f);

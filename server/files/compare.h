@@ -35,5 +35,8 @@ void comparison_repeat(struct cluster_files *f);
 void comparison_note_digest(struct cluster_files *f,
                             const struct node_id *neighbor,
                             const struct hash *digest);
+/* Compare with this new neighbour soon, unless it announces the node's own digest. */
+void comparison_note_neighbor(struct cluster_files *f,
+                              const struct node_id *neighbor);
 void comparison_forget_neighbor(struct cluster_files *f,
                                 const struct node_id *neighbor);

@@ -144,10 +144,12 @@ static void on_neighbor(struct gossip_topic *t, const struct node_id *peer,
 {
     struct cluster_files *f = arg;
 
-    if (is_up)
+    if (is_up) {
         loop_defer(f->node->loop, &f->spread.greeting);
-    else
+        comparison_note_neighbor(f, peer);
+    } else {
         comparison_forget_neighbor(f, peer);
+    }
 }
 
 /* The first document of the cluster chooses the neighbours of all its topics. */
