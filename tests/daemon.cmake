@@ -16,7 +16,7 @@ set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders c
 set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/removal blobs/swarm browser/uploads
   auth/cluster_logins cli/failover cli/many_files cluster/kv_leaders cluster/retire
   configs/faults configs/health configs/publish
-  configs/stages docs/contract docs/hostile docs/map files/api http/contract http/malformed http/streams
+  configs/stages docs/contract docs/hostile docs/map files/api files/copies http/contract http/malformed http/streams
   images/contract
   images/drain images/holds images/host_reports images/nbd images/neighbours
   images/releases images/rollout import/imports

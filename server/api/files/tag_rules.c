@@ -9,12 +9,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/text.h"
 #include "server/api/files/describe.h"
 #include "server/daemon.h"
+#include "server/fleet/files/file_copies.h"
+#include "server/fleet/modules.h"
 #include "server/http/job.h"
 #include "server/node/consumers.h"
 #include "store/named/hold_kinds.h"
+
+/* Of an ephemeral member, for each file. Both waits of a request fit the default http.request_timeout. */
+#define COPIES_WAIT_MS 10000
 
 struct rule_write {
     struct daemon *daemon;
@@ -22,6 +28,7 @@ struct rule_write {
     struct labelled_content content;
     struct file_entry described;
     struct file_put put;
+    struct copies_wait copies;
     bool is_tag_due, is_name_due;
     bool has_retried;
     file_list_done_fn *ended; /* of one write */
@@ -153,14 +160,32 @@ static void write_next(struct rule_write *w)
     submit(w);
 }
 
+/* These requests promise only a local result, so they succeed without the copies. */
+static void on_copies(struct copies_wait *wait, enum err e)
+{
+    struct rule_write *w = LIST_ENTRY(wait, struct rule_write, copies);
+
+    if (e != ERR_OK)
+        log_warn(LOG_STORE,
+                 "the file %s has only %zu of %zu copies on permanent members",
+                 manifest_show(slice_of_string(w->put.entry.name)).text,
+                 wait->waiter.confirmed, wait->waiter.needed);
+    write_next(w);
+}
+
 static void on_written(enum err e, const struct errmsg *em, void *arg)
 {
     struct rule_write *w = arg;
+    struct file_copies *copies = w->daemon->fleet->file_copies;
 
-    if (e == ERR_OK || is_skipped(e))
+    if (e == ERR_OK && copies != NULL && file_copies_must_wait(copies)) {
+        w->copies.done = on_copies;
+        file_copies_wait(copies, &w->put.entry, COPIES_WAIT_MS, &w->copies);
+    } else if (e == ERR_OK || is_skipped(e)) {
         write_next(w);
-    else
+    } else {
         fail_write(w, e, w->put.entry.name, em);
+    }
 }
 
 static void end_before_writing(struct rule_write *w, enum err e)

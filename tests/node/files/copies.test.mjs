@@ -129,7 +129,9 @@ describe('copies of files', { concurrency: 3, skip }, () => {
       assert.equal(file.copies, 2);
       assert.equal((await holdersOf(nodes, file)).length, 2);
       await untilCopies([job], [file], 0);
-      files.push(file);
+      const { hash } = await job.addBytes(noise(LARGE), { tag: 'tagged' });
+      assert.equal((await holdersOf(nodes, { name: 'tagged', hash })).length, 2);
+      files.push(file, { name: 'tagged', hash });
     });
 
     test('new files avoid an offline member; its copies are restored after the grace period', async () => {
@@ -155,6 +157,15 @@ describe('copies of files', { concurrency: 3, skip }, () => {
       await untilCopies([a, b], files, 2);
       await c.succeed(['prune']);
       await untilDeleted(c, [own.hash]);
+    });
+
+    test('the removal of a dead member restores its copies at once', async () => {
+      await setShared('images.grace', '1h');
+      await a.succeed(['cluster', 'drain', 'c', '--undo']);
+      await untilEqual(async () => (await holdersOf([c], files.at(-1))).length, 1);
+      await b.kill9();
+      await until('b is removed', async () => (await a.cli(['cluster', 'remove', 'b', '--yes'])).code === 0);
+      await untilCopies([a, c], files, 2);
     });
   });
 

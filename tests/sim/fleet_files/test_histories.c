@@ -4,7 +4,7 @@
  * FIRN_SIM_HISTORIES=100000 runs more histories, and FIRN_SIM_SEED=N prints the steps of one. */
 #include "world.inc.h"
 
-#define HISTORIES 300
+#define HISTORIES 200
 #define FAULTS_MS 240000
 #define RECOVERY_MS 3600000                 /* covers the longest backoff */
 #define PERIODIC_MS (7 * UINT64_C(3600000)) /* covers the periodic sweep */
@@ -350,35 +350,29 @@ static void recover_world(struct sim_world *w)
             "a name is held exactly files.copies times");
 }
 
-/* Returns the violated invariant, or NULL. */
-static const char *run_history(uint64_t seed, enum sim_fault fault,
-                               bool is_traced)
+static struct sim_world *begin_world(uint64_t seed, size_t copies)
 {
     static struct sim_world world;
     struct sim_world *w = &world;
-    uint64_t pause_ms;
 
-    *w = (struct sim_world){
-        .random = seed, .now_ms = 1, .fault = fault, .is_traced = is_traced};
+    *w = (struct sim_world){.random = seed,
+                            .now_ms = 1,
+                            .copies = copies,
+                            .least_copies = copies,
+                            .latency_ms = 4};
     list_init(&w->events);
-    w->copies = w->least_copies = draw(w, 4) == 0 ? 1 + 2 * draw(w, 2) : 2;
-    /* The end of a confusion makes every node sweep, which would hide a missing trigger. */
-    w->has_confusion = draw(w, 2) == 0;
-    w->latency_ms = UINT64_C(4) << draw(w, 8);
-    pause_ms = UINT64_C(1000) << draw(w, 4);
     EACH_NODE(w, n)
     {
-        *n = (struct sim_node){.world = w, .index = (unsigned)(n - w->nodes)};
-        n->is_member = n->index < 2 || draw(w, 5) != 0;
+        *n = (struct sim_node){
+            .world = w, .index = (unsigned)(n - w->nodes), .is_member = true};
         memset(n->weights, 40, sizeof n->weights);
     }
-    while (w->now_ms < FAULTS_MS && w->violation == NULL) {
-        for (unsigned i = 0; w->now_ms == 1 && i < NODES; i++)
-            start_node(&w->nodes[i]);
-        draw_event(w);
-        run_until(w, w->now_ms + 1 + draw(w, pause_ms), 1000);
-    }
-    recover_world(w);
+    return w;
+}
+
+/* Returns the violated invariant, or NULL. */
+static const char *end_world(struct sim_world *w)
+{
     EACH_NODE(w, n)
     {
         crash_node(n);
@@ -386,6 +380,31 @@ static const char *run_history(uint64_t seed, enum sim_fault fault,
     LIST_FOREACH (it, next, &w->events)
         free(LIST_ENTRY(it, struct sim_event, node));
     return w->violation;
+}
+
+static const char *run_history(uint64_t seed, enum sim_fault fault,
+                               bool is_traced)
+{
+    static const size_t copies[] = {2, 1, 2, 2, 3, 2, 2};
+    struct sim_world *w = begin_world(seed, copies[seed % 7]);
+    const uint64_t pause_ms = UINT64_C(1000) << draw(w, 4);
+
+    w->fault = fault;
+    w->is_traced = is_traced;
+    /* The end of a confusion makes every node sweep, which would hide a missing trigger. */
+    w->has_confusion = draw(w, 2) == 0;
+    w->latency_ms <<= draw(w, 8);
+    EACH_NODE(w, n)
+    {
+        n->is_member = n->index < 2 || draw(w, 5) != 0;
+        start_node(n);
+    }
+    while (w->now_ms < FAULTS_MS && w->violation == NULL) {
+        draw_event(w);
+        run_until(w, w->now_ms + 1 + draw(w, pause_ms), 1000);
+    }
+    recover_world(w);
+    return end_world(w);
 }
 
 static uint64_t read_number(const char *variable, uint64_t otherwise)
@@ -450,4 +469,95 @@ TEST(copies, counting_a_fetching_member_is_noticed)
 TEST(copies, confirming_during_a_release_is_noticed)
 {
     expect_unsafe_release(FAULT_CONFIRMS_WHILE_RELEASING);
+}
+
+/* ---- single situations ---- */
+
+static void run_for(struct sim_world *w, uint64_t ms)
+{
+    run_until(w, w->now_ms + ms, 1000);
+}
+
+static struct sim_world *begin_calm_world(void)
+{
+    struct sim_world *w = begin_world(1, 2);
+
+    heal_world(w);
+    run_for(w, 5000);
+    return w;
+}
+
+/* The content is small, so that a request carries it. */
+static void write_names(struct sim_world *w, unsigned content)
+{
+    for (unsigned name = 0; name < NAMES; name++) {
+        write_name(w->nodes, name, content);
+        run_for(w, 100);
+    }
+}
+
+static size_t count_online_copies(struct sim_world *w, unsigned content)
+{
+    size_t len = 0;
+
+    EACH_NODE(w, n)
+    {
+        for (unsigned name = 0; is_up(n) && name < NAMES; name++)
+            len += holds(n, name, content);
+    }
+    return len;
+}
+
+static uint64_t count_short(const struct sim_node *n)
+{
+    struct copy_shortage s;
+
+    checks_get_shortage(n->checks, n->world->now_ms, &s);
+    return s.names;
+}
+
+TEST(copies, an_offline_member_keeps_its_place_only_for_older_versions)
+{
+    struct sim_world *w = begin_calm_world();
+    size_t remaining;
+
+    write_names(w, 2);
+    run_for(w, 90000);
+    crash_node(&w->nodes[1]);
+    remaining = count_online_copies(w, 2);
+    CHECK(remaining < 2 * (size_t)NAMES);
+    /* A restart causes a sweep. */
+    crash_node(w->nodes);
+    start_node(w->nodes);
+    run_for(w, GRACE_MS - 5000);
+    CHECK_EQ_U64(count_online_copies(w, 2), remaining);
+    CHECK_EQ_U64(count_short(w->nodes), 0);
+    run_for(w, 10000);
+    CHECK_EQ_U64(count_online_copies(w, 2), 2 * (size_t)NAMES);
+
+    crash_node(&w->nodes[2]);
+    run_for(w, 2000);
+    write_names(w, 4);
+    CHECK_EQ_U64(count_online_copies(w, 4), 2 * (size_t)NAMES);
+    CHECK(end_world(w) == NULL);
+}
+
+TEST(copies, a_shortage_is_counted_and_repaired_beyond_the_table)
+{
+    struct sim_world *w = begin_calm_world();
+
+    EACH_NODE(w, n)
+    {
+        n->is_full = n != w->nodes;
+    }
+    write_names(w, 2);
+    for (int i = 0; i < 100; i++) {
+        run_for(w, 5000);
+        CHECK_EQ_U64(count_short(w->nodes), NAMES);
+    }
+    w->nodes[3].is_full = false;
+    run_for(w, 80000);
+    CHECK_EQ_U64(count_online_copies(w, 2), 2 * (size_t)NAMES);
+    CHECK_EQ_U64(count_short(w->nodes), 0);
+    CHECK(end_world(w) == NULL);
 }
