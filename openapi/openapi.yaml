@@ -6203,7 +6203,7 @@ paths:
         even if the code is used or expired, and responds with `204` whether or not a member is
         reached.
       parameters:
-        - {name: report, in: query, description: "Respond with `200` and the images that the node no longer lists.", schema: {type: boolean, default: false}}
+        - {name: report, in: query, description: "Respond with `200`, the images that the node no longer lists, and the files that have become blobs.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -10539,10 +10539,13 @@ components:
         | `channel`, `previous`, `preload` | only in `version_holds`: a channel, its rollback or a preload needs the version |
     JoinReport:
       type: object
-      required: [consumer, unlisted_images]
+      required: [consumer, unlisted_images, displaced_files, displaced_count, files_compared]
       properties:
         consumer: {type: boolean, description: "The node is a consumer, so only a full member can add its images."}
         unlisted_images: {type: array, items: {$ref: "#/components/schemas/UnlistedImage"}}
+        displaced_files: {type: array, description: "The node's files whose names the cluster has, or has deleted; at most 1,000. The node keeps their content as blobs, and `PUT /files/{name}?hash=` gives one a new name. On a consumer, the array is empty.", items: {$ref: "#/components/schemas/FileEntry"}}
+        displaced_count: {type: integer, format: int64, description: "The number of all such files. On a consumer, all files become blobs, and count."}
+        files_compared: {type: boolean, description: "False if the node could not compare its files with the cluster's list within five seconds. It then logs the files that it displaces later."}
     UnlistedImage:
       type: object
       description: A version of which the node keeps a replica from before the join, and which the cluster does not list.

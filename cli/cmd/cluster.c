@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/units.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/clones.h"
@@ -27,6 +28,7 @@
 #define DEFAULT_NAME "firn" /* of a cluster */
 #define MAX_ADDRESSES 3     /* in an invitation */
 #define MAX_NAMESAKES 3     /* that a join names */
+#define MAX_DISPLACED 20    /* files; likewise */
 
 /* The code cluster_not_found also covers unknown members and invitations, so
  * the node's state decides the message. Returns `e`. */
@@ -465,6 +467,46 @@ static void report_unlisted(const struct cli *c, const json_t *report)
              api_flag(report, "consumer") ? " on a full member" : "");
 }
 
+static void list_displaced(const struct cli *c, const json_t *files,
+                           uint64_t count)
+{
+    size_t len = min_u64(json_array_size(files), MAX_DISPLACED);
+    char size[HUMAN_SIZE];
+
+    cli_note(c, "The cluster has or had files with these names, so this node "
+                "keeps its own versions as blobs:");
+    for (size_t i = 0; i < len; i++) {
+        const json_t *file = json_array_get(files, i);
+
+        human_size(api_u64(file, "size", 0), size);
+        cli_note(c, "  %s (%s)", api_str(file, "name"), size);
+        cli_note(c, "    firn add --name NEW_NAME --hash %s",
+                 api_str(file, "hash"));
+    }
+    if (count > len)
+        cli_note(c, "  and %" PRIu64 " more, which `firn ls --here` lists",
+                 count - len);
+    cli_note(c, "Run such a command to give a version a new name, or delete "
+                "it with `firn rm HASH`.");
+}
+
+static void report_displaced(const struct cli *c, const json_t *report)
+{
+    uint64_t count = api_u64(report, "displaced_count", 0);
+
+    if (count > 0 && api_flag(report, "consumer"))
+        cli_note(c,
+                 "A consumer has no list of files, so this node keeps its "
+                 "files as blobs (%" PRIu64 "). `firn ls --here` lists them.",
+                 count);
+    else if (count > 0)
+        list_displaced(c, json_object_get(report, "displaced_files"), count);
+    if (json_is_false(json_object_get(report, "files_compared")))
+        cli_note(c, "This node is still comparing its files with those of the "
+                    "cluster. If the cluster has a name, the node keeps its "
+                    "own version as a blob, and `firn logs` reports that.");
+}
+
 /* The input may also be the complete command that `firn cluster invite` prints. */
 static enum err read_code(const struct opts *o, json_t **body,
                           struct errmsg *em)
@@ -560,6 +602,7 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
         report_join(c, was_member);
         if (!was_member)
             note_files_open_to_members(c);
+        report_displaced(c, report);
         report_unlisted(c, report);
         warn_if_open(c);
     }
@@ -1197,6 +1240,9 @@ static const struct cmd cluster_subcommands[] = {
          "`firn cluster invite` printed on a member. If this node is already\n"
          "a member, it reconnects to the addresses in the invitation. If\n"
          "--address has no PORT, the port in the invitation is used.\n"
+         "\n"
+         "The files of this node are added to the cluster, but replace none.\n"
+         "If the cluster has a name, this node keeps its version as a blob.\n"
          "\n"
          "Other users of this machine can see command arguments. To keep the\n"
          "invitation private, give \"-\" as CODE; the invitation is then read\n"

@@ -11,8 +11,10 @@
 #include "documents/documents.h"
 #include "peers/leaves.h"
 #include "server/api/auth/login.h"
+#include "server/api/cluster/displaced.h"
 #include "server/api/cluster/drain.h"
 #include "server/api/cluster/unlisted.h"
+#include "server/api/long_poll.h"
 #include "server/api/network/relay_error.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
@@ -31,6 +33,7 @@
 #define DAY_S UINT64_C(86400)
 #define CODE_DEFAULT_S 3600
 #define JOIN_TIMEOUT_MS 40000
+#define CATCH_UP_MS 5000 /* for the report of a join */
 
 /* ---- on the loop: changes -----------------------------------------------*/
 
@@ -65,7 +68,9 @@ struct cluster_job {
     size_t ended_len;
     json_t *documents; /* names of documents that the removed node synced */
     struct unlisted_images unlisted;
-    bool is_consumer; /* after a join */
+    struct displaced_files displaced;
+    struct long_poll catch_up; /* after a join */
+    bool is_consumer;          /* after a join */
 };
 
 /* Return true if this node has synced the document with the given node since startup. */
@@ -117,6 +122,34 @@ static void new_run(void *arg)
     cluster_new(job->job.node, job->name, on_changed, job);
 }
 
+static bool has_caught_up(struct long_poll *p)
+{
+    const struct cluster_job *job = LIST_ENTRY(p, struct cluster_job, catch_up);
+
+    return unlisted_is_ready(&job->unlisted, job->job.daemon) &&
+           displaced_is_ready(&job->displaced, job->job.daemon);
+}
+
+static void make_join_report(struct long_poll *p)
+{
+    struct cluster_job *job = LIST_ENTRY(p, struct cluster_job, catch_up);
+
+    unlisted_list(&job->unlisted, job->job.daemon);
+    displaced_list(&job->displaced, job->job.daemon);
+}
+
+static void await_join_report(struct cluster_job *job)
+{
+    struct long_poll *p = &job->catch_up;
+
+    *p = (struct long_poll){.wait_ms = has_caught_up(p) ? 0 : CATCH_UP_MS,
+                            .source = LONG_POLL_IMAGES,
+                            .is_ready = has_caught_up,
+                            .detach = make_join_report};
+    job_clear_timeout(&job->job);
+    (void)long_poll_start(p, &job->job);
+}
+
 static void on_joined(enum err e, const struct errmsg *em, void *arg)
 {
     struct cluster_job *job = arg;
@@ -124,7 +157,7 @@ static void on_joined(enum err e, const struct errmsg *em, void *arg)
     if (e == ERR_OK && job_is_open(&job->job)) {
         job->is_consumer =
             node_is_consumer(job->job.node, &job->job.node->key.id);
-        unlisted_finish(&job->unlisted);
+        await_join_report(job);
     } else {
         on_changed(e, em, job);
     }
@@ -137,7 +170,8 @@ static void join_with_report(enum err e, void *arg)
 
     if (job_finish_early(&job->job, e == ERR_CLOSED ? e : ERR_OK))
         return;
-    e = unlisted_prepare(&job->unlisted, &job->job);
+    displaced_prepare(&job->displaced, job->job.daemon);
+    e = unlisted_prepare(&job->unlisted, job->job.daemon);
     if (e == ERR_OK)
         cluster_join(job->job.node, job->code, &job->addrs, on_joined, job);
     else
@@ -424,6 +458,7 @@ static void cluster_release(void *arg)
     free(job->ended);
     json_decref(job->documents);
     unlisted_clear(&job->unlisted);
+    displaced_clear(&job->displaced);
 }
 
 /* ---- on the loop: reading -----------------------------------------------*/
@@ -801,9 +836,11 @@ static void reply_joined(struct call *c)
 
     if (job->job.err == ERR_OK && job->returns_report)
         reply_json(c, 200,
-                   json_pack("{s:O, s:b}", "unlisted_images",
-                             job->unlisted.items, "consumer",
-                             job->is_consumer));
+                   json_pack("{s:O, s:b, s:O, s:o, s:b}", "unlisted_images",
+                             job->unlisted.items, "consumer", job->is_consumer,
+                             "displaced_files", job->displaced.items,
+                             "displaced_count", json_u64(job->displaced.count),
+                             "files_compared", job->displaced.is_compared));
     else
         changed_answered(c);
 }

@@ -12,8 +12,6 @@
 #include "server/http/json.h"
 #include "store/named/hold_kinds.h"
 
-#define CATCH_UP_MS 5000
-
 struct former_image {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct hash hash;
@@ -21,13 +19,11 @@ struct former_image {
     json_t *options; /* see image_metadata_options() */
 };
 
-enum err unlisted_prepare(struct unlisted_images *u, struct http_job *job)
+enum err unlisted_prepare(struct unlisted_images *u, const struct daemon *d)
 {
-    const struct daemon *d = job->daemon;
     char ref[COPIES_REF_SIZE];
     const struct image *im;
 
-    u->job = job;
     for (size_t it = 0; (im = catalogue_next(d->fleet->images, &it)) != NULL;) {
         struct store_tag tag =
             hold_make_tag(HOLD_IMAGE, im->name, im->version, 0);
@@ -74,18 +70,16 @@ static json_t *json_unlisted(struct catalogue *c, const struct former_image *f)
         "release", json_sprintf("firn untag %s", tag.name));
 }
 
-static bool has_catalogue(struct long_poll *p)
+bool unlisted_is_ready(const struct unlisted_images *u, const struct daemon *d)
 {
-    struct catalogue *c =
-        LIST_ENTRY(p, struct unlisted_images, poll)->job->daemon->fleet->images;
+    struct catalogue *c = d->fleet->images;
 
-    return catalogue_is_read(c) && catalogue_has_caught_up(c);
+    return u->len == 0 || (catalogue_is_read(c) && catalogue_has_caught_up(c));
 }
 
-static void list_unlisted(struct long_poll *p)
+void unlisted_list(struct unlisted_images *u, const struct daemon *d)
 {
-    struct unlisted_images *u = LIST_ENTRY(p, struct unlisted_images, poll);
-    struct catalogue *c = u->job->daemon->fleet->images;
+    struct catalogue *c = d->fleet->images;
 
     u->items = json_array();
     for (size_t i = 0; i < u->len; i++) {
@@ -94,16 +88,6 @@ static void list_unlisted(struct long_poll *p)
         if (catalogue_entry(c, f->name, f->version, &f->hash) == NULL)
             u->items = json_push(u->items, json_unlisted(c, f));
     }
-}
-
-void unlisted_finish(struct unlisted_images *u)
-{
-    u->poll = (struct long_poll){.wait_ms = u->len > 0 ? CATCH_UP_MS : 0,
-                                 .source = LONG_POLL_IMAGES,
-                                 .is_ready = has_catalogue,
-                                 .detach = list_unlisted};
-    job_clear_timeout(u->job);
-    (void)long_poll_start(&u->poll, u->job);
 }
 
 void unlisted_clear(struct unlisted_images *u)
