@@ -105,6 +105,8 @@ static const struct client_request {
     {"GET /api/v1/cluster/members/" PEER "/drain", ""},
     {"PUT /api/v1/cluster/members/" PEER "/drain", ""},
     {"DELETE /api/v1/cluster/members/" PEER "/drain", ""},
+    {"GET /api/v1/files?delimiter=/", ""},
+    {"GET /api/v1/files/a/b?format=entry&owner=" PEER, ""},
 };
 
 static struct member_side {

@@ -1,9 +1,12 @@
 /* For LD_PRELOAD: counts the calls that change or flush a directory. Before the call with the number
  * $KILLED_STEP, the process is killed. The call with the number $FAILING_STEP fails with ENOSPC,
- * and writes a line to standard error. The first call has the number 1. */
+ * and writes a line to standard error. The first call has the number 1.
+ *
+ * SQLite flushes with fdatasync(), whose calls are counted separately for $KILLED_FLUSH. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,6 +58,15 @@ int unlinkat(int at, const char *name, int flags)
 int fsync(int fd)
 {
     return fails() ? -1 : (int)syscall(SYS_fsync, fd);
+}
+
+int fdatasync(int fd)
+{
+    static atomic_long flushes;
+
+    if (is_step("KILLED_FLUSH", ++flushes))
+        raise(SIGKILL);
+    return (int)syscall(SYS_fdatasync, fd);
 }
 
 int syncfs(int fd)

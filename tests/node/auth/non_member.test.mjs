@@ -444,7 +444,9 @@ describe('the same requests of a member succeed', () => {
 
   test('on a link', async () => {
     const link = await Link.open(c);
-    for (const [name, results] of Object.entries(link.results)) assert.ok(revealed(results).includes('file'), name);
+    // By name, a link finds only the reserved tags.
+    for (const [name, results] of Object.entries(link.results))
+      assert.ok(revealed(results).includes(FRAMES[name].about === 'name' ? 'image' : 'file'), name);
     const hash = fromHex(await addNamed(c.node, 'announced'));
     await until('the node announces a blob',
       () => link.frames.some(({ type, body }) => type === FRAME.ANNOUNCE && body.includes(hash)));

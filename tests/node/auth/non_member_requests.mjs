@@ -11,8 +11,8 @@
 import { randomBytes } from 'node:crypto';
 
 import {
-  blake3, clusterKey, command, forwardedUpload, helloFrame, irohFrame, MALFORMED, membersFrame, RAFT_MESSAGES,
-  raftStreamHead, signedEntry,
+  blake3, clusterKey, command, forwardedUpload, helloFrame, irohFrame, keepFile, listFiles, MALFORMED, membersFrame,
+  RAFT_MESSAGES, raftStreamHead, signedEntry,
 } from '../lib/peer_messages.mjs';
 import { bytes, fromHex, keyPair, sized, u64, varints } from '../lib/raw_peer.mjs';
 
@@ -117,6 +117,10 @@ export const STREAMS = {
       ASK_HELD: { about: 'blob', make: (c) => bytes([2], drainReasons(c)) },
       TAKE: { about: 'blob', make: (c) => bytes([3], drainReasons(c)) },
     },
+  },
+  '/firn/files/1': {
+    sets: ['fileRequests'],
+    requests: { LIST: { make: listFiles }, KEEP: { make: ({ peer }) => keepFile('planted', peer.key.id) } },
   },
   '/firn/reports/1': {
     sets: ['reportRequests'],

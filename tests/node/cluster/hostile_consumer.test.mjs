@@ -10,8 +10,8 @@ import { admit, clusterOf, keysOf, startCluster, startNode, startNodes, untilLin
 import { configHelpers } from '../lib/configs.mjs';
 import { callKey, raftProcess, untilLocal } from '../lib/kv.mjs';
 import {
-  clusterSecret, command, definedTypes, FAR_AHEAD, forwardedUpload, helloFrame, MALFORMED, membersFrame, RAFT_MESSAGES,
-  raftStreamHead,
+  clusterSecret, command, definedTypes, FAR_AHEAD, forwardedUpload, helloFrame, keepFile, listFiles, MALFORMED, membersFrame,
+  RAFT_MESSAGES, raftStreamHead,
 } from '../lib/peer_messages.mjs';
 import {
   bytes, fromHex, keyPair, raftMember, RawPeer, readVarints, sized, u64, varints,
@@ -63,6 +63,7 @@ const TYPES = {
     'firn/node': ALLOWED,
     'firn/logs': ALLOWED,
     'firn/raft': ALLOWED,
+    'firn/files': ALLOWED,
     'firn/http': () => forwardedUpload('planted'),
     'firn/service': () => bytes('echo\n'),
     'firn/access': () => bytes(Buffer.alloc(32), [1]),
@@ -102,6 +103,10 @@ const TYPES = {
     SHIP: ALLOWED,
     QUERY_LOG: () => bytes([2], Buffer.alloc(32), sized('follower'), [0, 0]),
     QUERY_AUDIT: () => bytes([3], Buffer.alloc(32), sized('follower'), [0, 0]),
+  },
+  fileRequests: {
+    LIST: ALLOWED,
+    KEEP: (from) => keepFile('forged', fromHex(from.id)),
   },
   raftMessages: RAFT_MESSAGES,
   raftRequests: {
@@ -330,6 +335,14 @@ test('a consumer cannot call other nodes, read their logs or answer for a name',
   for (const protocol of ['calls', 'services', 'logs', 'peers']) await untilCounted(follower, protocol);
 });
 
+test('a consumer can read the list of files, but not add to it', async () => {
+  await follower.api('PUT', '/files/listed', { body: 'x' });
+  assert.ok((await consumer.request(follower, '/firn/files/1', listFiles())).received.includes('listed'));
+  const { received, reset } = await consumer.request(follower, '/firn/files/1', TYPES.fileRequests.KEEP(consumer));
+  assert.deepEqual([received.length, reset], [0, 1]);
+  assert.equal((await follower.call('GET', '/api/v1/files/forged?local=true')).status, 404);
+});
+
 test('a consumer that announces a service captures no unnamed call', async (t) => {
   const announcing = (services) => ({ program: process.env.EVIL_NODE, env: { EVIL_SERVICES: services } });
   const [caller, full, hostile] = await Promise.all([{ name: 'caller' },
@@ -444,6 +457,8 @@ test('the same calls and commands of a full member have an effect', async () => 
   await member.request(follower, '/firn/http/1', TYPES.protocols['firn/http']());
   assert.equal((await follower.call('GET', '/api/v1/tags/planted')).status, 200);
   assert.ok((await member.request(follower, '/firn/drain/1', TYPES.protocols['firn/drain']())).isComplete);
+  await member.request(follower, '/firn/files/1', TYPES.fileRequests.KEEP(member));
+  assert.equal((await follower.call('GET', '/api/v1/files/forged?local=true')).status, 200);
   const unknownService = 6;
   const call = (await member.dial(follower, '/firn/service/1')).send('bidi', TYPES.protocols['firn/service']());
   await until('the node looks for the service', () => call.reset === unknownService);

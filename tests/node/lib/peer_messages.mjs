@@ -28,6 +28,7 @@ const DEFINITIONS = {
   frames: [/X\(\d+, (\w+)(?=[^]*enum node_msg_type \{)/g, 'p2p/peers/peer_wire.h'],
   memberRecords: [constantsOf('member_kind', 'MEMBER_'), 'p2p/peers/membership/member_record.h'],
   drainRequests: [constantsOf('drain_request', 'DRAIN_'), 'server/fleet/holds/drain_wire.h'],
+  fileRequests: [constantsOf('files_request', 'FILES_'), 'server/files/files.h'],
   reportRequests: [constantsOf('report_request', 'REQUEST_'), 'server/fleet/release/reports.c'],
   inventoryRequests: [constantsOf('inventory_action', 'INVENTORY_'), 'server/fleet/access/inventory_wire.h'],
   logRequests: [/LOG_MSG_(\w+)(?=[^]*\/\* Responses)/g, 'server/logs/log_wire.h'],
@@ -86,6 +87,15 @@ export function signedEntry(doc, key, value) {
 
 /** A frame of a sync, or of gossip. */
 export const irohFrame = (...parts) => bytes(bigEndian(bytes(...parts).length, 4), ...parts);
+
+// ---- files --------------------------------------------------------------------
+
+/** A LIST of the first page of all names. */
+export const listFiles = () => bytes([1], Buffer.alloc(32), varints(1000), sized(''), [0], sized(''), sized(''));
+
+/** A KEEP that carries the content of a new file. `writer` is a node's id. */
+export const keepFile = (name, writer) =>
+  bytes([2], sized(name), varints(Date.now() * 1000, 1, Date.now()), writer, blake3('x'), [1, 0, 0], sized(''), [2, 1], 'x');
 
 // ---- Raft ---------------------------------------------------------------------
 
