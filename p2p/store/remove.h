@@ -35,10 +35,10 @@ void store_set_holds(struct store *s, store_holds_fn *fn, void *arg);
 struct name_deletion {
     const char *name;
     bool force;
-    bool
-        was_file; /* the caller has deleted the file of this name, so the blob may lack it */
     /* Does a forced removal of the last name delete this tag? Runs on the store thread. */
     bool (*is_user_tag)(const char *tag);
+    /* The caller has deleted the file of this name, so the blob may lack the name. */
+    bool was_file;
 };
 
 /* Remove one file name. The blob is deleted with its last name, or with any name if it is a cached

@@ -66,7 +66,7 @@ void why_note_name_limit(const struct cli *c, size_t count)
     enum { NAMES_LISTED = 64 }; /* FileNames in openapi.yaml */
 
     if (count >= NAMES_LISTED)
-        cli_note(c, "Only the newest %d names of a file are listed.",
+        cli_note(c, "Only %d names of a file are listed.",
                  NAMES_LISTED);
 }
 

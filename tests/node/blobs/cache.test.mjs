@@ -15,7 +15,7 @@ const cacheOf = (node) => node.api('GET', '/cache');
 const figuresOf = (cache) => FIGURES.map((name) => cache[name]);
 
 test('hits and misses', async (t) => {
-  const args = ['--topology.interval=500ms'];
+  const args = ['--topology.interval=500ms', '--files.copies=1'];
   const [atlas, birch] = await startNodes(t, ['atlas', 'birch'], { args });
   await formCluster([atlas, birch]);
   await untilLinked(atlas, birch);

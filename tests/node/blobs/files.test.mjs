@@ -40,7 +40,7 @@ before(async () => {
     'photos/b.jpg': noise(300_000), 'photos/2026/Cat.jpg': 'cat', 'photos/2026/copy.jpg': 'cat',
     'photos/2026.txt': 'index', 'photos/2026/may/dog.jpg': 'a dog',
   }, '', [{ path: 'photos/empty', kind: 'folder' }, { path: 'photos/a', kind: 'link', target: 'b.jpg' }]);
-  await addFolder({ 'report.pdf': noise(2000) }, 'name=report.pdf');
+  await addFolder({ 'report.pdf': noise(2000) });
   await node.api('POST', '/blobs?name=Motd.txt', { body: 'hello' });
   await addPiece('a file whose folder does not exist yet');
 });

@@ -1,4 +1,4 @@
-// Finding files of other nodes by name, which only members of the cluster may do.
+// Finding the blobs of other nodes by hash, and their files by name, which only members of the cluster may do.
 // A remote client adds them to full members, and a consumer looks for them.
 
 import assert from 'node:assert/strict';
@@ -33,20 +33,16 @@ before(async () => {
   await untilLinked(here, attic, cellar);
 });
 
-test('a file of another node is found by its name, and fetched from there', async () => {
-  const hash = await add(attic, 'a disk', 'name=disk%20%C3%BC.img&tag=base');
-  const { level, matches } = await find(here, 'disk ü.img');
-  assert.equal(level, 'peer');
-  assert.equal(matches.length, 1);
-  assert.deepEqual(matches[0], {
+test('the hash of a blob on another node gives its name and a holder', async () => {
+  const hash = await add(attic, 'a disk', 'name=disk%20%C3%BC.img&keep=cache');
+  const { level, matches } = await find(here, hash);
+  assert.equal(level, 'hash');
+  assert.deepEqual(matches, [{
     hash, format: 'raw', size: 6, state: 'absent', held_bytes: 0, allocated_bytes: 0, tags: [],
     names: ['disk ü.img'], added: null, peers: [attic.peer],
-  });
-  assert.equal((await find(here, 'base')).matches[0].hash, hash, 'by its tag');
-  const { id } = await here.api('POST', '/transfers', { json: { hash, peers: matches[0].peers } });
-  await until('it is here', async () =>
-    (await here.api('GET', `/transfers/${id}`)).state === 'completed');
-  assert.equal((await find(here, hash)).level, 'hash');
+  }]);
+  await here.fetch({ hash, peers: matches[0].peers });
+  assert.equal((await find(here, hash)).matches[0].state, 'complete');
 });
 
 test('a file keeps its name when it is fetched by its hash', async () => {
@@ -73,42 +69,13 @@ test('a collection is found and reported as a collection', async () => {
   const file = await add(attic, 'a photo', 'keep=cache');
   const { hash } = await attic.api('POST', '/collections?name=photos',
     { json: { entries: [{ path: 'photos/1.jpg', hash: file }] } });
-  const { matches } = await find(here, 'photos');
+  const { matches } = await find(here, hash);
   assert.deepEqual(matches.map((match) => [match.hash, match.format]), [[hash, 'hash_seq']]);
 });
 
-test('files that were sent together can be found individually', async (t) => {
-  const dir = tempDir(t);
-  mkdirSync(join(dir, 'scans'));
-  for (const name of ['loose.img', 'other.img', 'scans/inner.img'])
-    writeFileSync(join(dir, name), `content of ${name}`);
-  const paths = ['loose.img', 'other.img', 'scans'].map((name) => join(dir, name));
-  // The second time, the node already has the files.
-  for (let i = 0; i < 2; i++)
-    await remotes.get(attic).succeed(['send', ...paths]);
-  const { matches } = await find(here, 'loose.img');
-  assert.deepEqual(matches.map((match) => [match.format, match.names]),
-    [['raw', ['loose.img']]]);
-  assert.equal((await find(here, 'inner.img')).matches.length, 0);
-});
-
-test('all different files with one name are listed, and duplicates only once', async () => {
-  const one = await add(attic, 'one', 'name=notes.txt');
-  const two = await add(cellar, 'two', 'name=notes.txt');
-  const both = await add(attic, 'the same', 'name=same.txt');
-  await add(cellar, 'the same', 'name=same.txt');
-  const { matches } = await find(here, 'notes.txt');
-  assert.deepEqual(new Map(matches.map((match) => [match.hash, match.peers])),
-    new Map([[one, [attic.peer]], [two, [cellar.peer]]]));
-  const same = (await find(here, 'same.txt')).matches;
-  assert.deepEqual(same.map((match) => match.hash), [both]);
-  assert.deepEqual(same[0].peers.sort(), [attic.peer, cellar.peer].sort());
-});
-
-test('peers are queried only with peers=true, and only if there is no local match', async () => {
+test('a name is resolved only on the node itself', async () => {
   await add(attic, 'theirs', 'name=mine.txt');
-  assert.deepEqual(await here.api('GET', '/resolve?what=mine.txt'),
-    { what: 'mine.txt', level: null, matches: [] });
+  assert.deepEqual(await find(here, 'mine.txt'), { what: 'mine.txt', level: null, matches: [] });
   const mine = await add(here, 'mine', 'name=mine.txt');
   const { level, matches } = await find(here, 'mine.txt');
   assert.equal(level, 'name');
@@ -121,13 +88,11 @@ test('a node without the secret finds nothing, and is not queried', async (t) =>
   for (const node of [holder, stranger]) await asker.connect(node.peer);
   await stranger.connect(holder.peer);
   await untilLinked(asker, holder);
-  await add(holder, 'private', 'name=private.txt');
-  await add(stranger, 'bait', 'name=bait.txt');
+  const secret = await add(holder, 'private', 'name=private.txt&keep=cache');
+  const bait = await add(stranger, 'bait', 'name=bait.txt');
+  const namesOf = async (node, hash) => (await find(node, hash)).matches[0].names;
   assert.ok(await stranger.isConnectedTo(holder.id));
-  assert.equal((await find(asker, 'private.txt')).matches.length, 1);
-  for (const [node, what] of [[stranger, 'private.txt'], [asker, 'bait.txt']]) {
-    assert.deepEqual(await find(node, what), { what, level: null, matches: [] });
-  }
+  assert.deepEqual([await namesOf(asker, secret), await namesOf(stranger, secret), await namesOf(asker, bait)], [['private.txt'], [], []]);
 });
 
 test('firn get writes a file of another node under the name that was typed', async (t) => {
@@ -206,20 +171,6 @@ test('in a script, the hash of a folder stands for its files', async (t) => {
   assert.equal(read('copy'), read('page'));
   assert.equal((await asker.api('GET', `/blobs/${sent.hash}/file`)).cached, false);
   assert.equal(await asker.output(['get', sent.hash]), read('page'));
-});
-
-test('on a terminal, add and send warn if an older tag hides the new version', async (t) => {
-  const cwd = tempDir(t);
-  const node = await startNode(t);
-  for (const verb of ['add', 'send']) {
-    await add(node, 'old', 'tag=report.pdf&keep=tag');
-    for (const name of ['report.pdf', 'my report.pdf']) writeFileSync(join(cwd, name), `new by ${verb}`.repeat(name.length));
-    const [, command] = /An older tag hides report\.pdf.*run: firn (.*?)\s*$/s.exec((await node.terminal([verb, './report.pdf'], { cwd })).screen);
-    assert.doesNotMatch((await node.terminal([verb, 'my report.pdf'], { cwd })).screen, /older tag/);
-    await node.succeed(command.split(' '), { cwd });
-    await node.succeed(['get', 'report.pdf', '-o', 'got'], { cwd });
-    assert.ok(readFileSync(join(cwd, 'got')).equals(readFileSync(join(cwd, 'report.pdf'))));
-  }
 });
 
 test('firn get writes a folder with an outdated name when given its hash', async (t) => {

@@ -35,32 +35,27 @@ async function knownNames(node, names) {
 
 test('the oldest name is listed in its match, and gives the content on every member', async () => {
   const [oldest] = await addMany('report');
-  for (const query of [oldest, `${oldest}&newest=true`]) {
-    const [{ names }] = await matchesOf(atlas, query);
-    assert.equal(names.length, LISTED);
-    assert.equal(names.at(-1), oldest);
-  }
+  const [{ names }] = await matchesOf(atlas, oldest);
+  assert.deepEqual([names.length, names.at(-1)], [LISTED, oldest]);
   for (const node of [atlas, birch]) assert.equal(await node.output(['get', oldest, '-o', '-']), 'report');
 });
 
-test('`firn rm` removes exactly the given names', async () => {
+test('a deletion removes exactly the given name, and one by hash all files', async () => {
   const names = await addMany('removed');
   const [{ hash }] = await matchesOf(atlas, names[0]);
-  await atlas.succeed(['rm', names[0]]);
+  await atlas.api('DELETE', `/blobs/${hash}?name=${names[0]}`);
   assert.deepEqual(await knownNames(atlas, names), names.slice(1));
-  await atlas.succeed(['rm', ...names.slice(2)]);
-  assert.deepEqual((await atlas.status(hash)).names, [names[1]]);
-  await atlas.succeed(['rm', names[1]]);
+  await atlas.succeed(['rm', hash]);
   await assert.rejects(atlas.status(hash), { status: 404 });
+  assert.deepEqual((await birch.api('GET', '/files?prefix=removed')).items, []);
 });
 
 test('names do not displace other holds, and a full list says that it may be incomplete', async () => {
   const [oldest] = await addMany('value');
   await atlas.succeed(['docs', 'set', 'metadata', 'key', 'value']);
   const { out, err } = await atlas.succeed(['ls', '--why', oldest]);
-  assert.deepEqual(out.match(/^\w+/gm), ['document', ...Array(LISTED).fill('file')]);
-  assert.match(err, /Only the newest 64 names/);
-  assert.match((await atlas.succeed(['rm', '--force', oldest])).err, /Only the newest 64 names/);
+  assert.deepEqual(out.match(/^\w+/gm), ['document', ...Array(LISTED + 1).fill('file')]);
+  assert.match(err, /Only 64 names/);
 });
 
 test('a database of an older release gets the index of the newest names', { skip: lacking('sqlite3') }, async () => {

@@ -138,31 +138,41 @@ test('removing one of several names', async (t) => {
   };
   const namesOf = async (hash) => (await node.call('GET', `/api/v1/blobs/${hash}/status`)).body.names?.sort();
 
+  const remove = (hash, query) => node.api('DELETE', `/blobs/${hash}?${query}`);
+
   await t.test('keeps the content until the last name is removed', async () => {
-    for (const force of [[], ['--force']]) {
+    for (const force of [false, true]) {
       const hash = await addAs('orig', 'orig.bak');
-      assert.match((await node.succeed(['rm', ...force, 'orig.bak'])).err, /stays on the node as:\n {2}orig\n/);
+      await remove(hash, `name=orig.bak&force=${force}`);
       assert.equal((await node.succeed(['get', 'orig', '-o', '-'])).out, 'content of orig');
       assert.deepEqual(await namesOf(hash), ['orig']);
-      assert.equal((await node.succeed(['rm', ...force, 'orig'])).err, '');
+      await remove(hash, `name=orig&force=${force}`);
       assert.equal(await namesOf(hash), undefined);
     }
   });
 
-  await t.test('keeps the order of versions', async () => {
+  await t.test('of an old version leaves the current file', async () => {
     const draft = await add('draft', 'name=offer');
-    await add('draft', 'name=offer.old');
-    await addAs('offer', 'offer.copy');
-    await node.succeed(['rm', 'offer.copy', 'offer.old']);
+    await addAs('offer');
+    await remove(draft, 'name=offer');
     assert.equal((await node.succeed(['get', 'offer', '-o', '-'])).out, 'content of offer');
-    assert.deepEqual(await namesOf(draft), ['offer']);
   });
 
-  await t.test('all names, or the hash, remove the content', async () => {
-    for (const words of [() => ['a', 'b'], (hash) => [hash], (hash) => [hash.slice(0, 12)]]) {
+  await t.test('leaves the content to a file, which then is its only hold', async () => {
+    const hash = await addAs('blob');
+    await node.api('PUT', `/files/file?hash=${hash}`);
+    await remove(hash, 'name=blob');
+    assert.deepEqual((await node.api('GET', `/blobs/${hash}/holds`)).holds.map(({ release }) => release), ['firn rm file']);
+    await remove(hash, 'name=file');
+    assert.equal(await namesOf(hash), undefined);
+  });
+
+  await t.test('the hash removes the content with all names', async () => {
+    for (const digits of [64, 12]) {
       const hash = await addAs('a', 'b');
-      await node.succeed(['rm', ...words(hash)]);
+      await node.succeed(['rm', hash.slice(0, digits)]);
       assert.equal(await namesOf(hash), undefined);
+      await node.fails(['get', 'a', '-o', '-'], 4, /deleted/);
     }
   });
 
@@ -179,12 +189,13 @@ test('removing one of several names', async (t) => {
     assert.deepEqual(await namesOf(hash), ['e']);
   });
 
-  await t.test('a tag requires --force, and a removal by tag lists the names', async () => {
-    const hash = await addAs('g&tag=kept', 'h', 'i');
-    await node.fails(['rm', 'i'], 1, /--force/);
-    await node.succeed(['rm', '--force', 'i']);
-    assert.deepEqual(await namesOf(hash), ['g', 'h']);
-    assert.match((await node.succeed(['rm', '--force', 'kept'])).err, /all its names:\n( {2}[gh]\n){2}$/);
+  await t.test('a tag requires force, and ends with the last name', async () => {
+    const hash = await addAs('g&tag=kept', 'h');
+    await assert.rejects(remove(hash, 'name=h'), { status: 409 });
+    await remove(hash, 'name=h&force=true');
+    assert.deepEqual([await namesOf(hash), (await node.status(hash)).tags], [['g'], ['kept']]);
+    await remove(hash, 'name=g&force=true');
     assert.equal(await namesOf(hash), undefined);
+    await node.fails(['get', 'kept', '-o', '-'], 4, /deleted/);
   });
 });

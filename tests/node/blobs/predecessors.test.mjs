@@ -23,7 +23,7 @@ let member;
 let outsider;
 
 before(async () => {
-  [[sender, member], outsider] = await Promise.all([startCluster(scope, 2), Firnd.start(scope)]);
+  [[sender, member], outsider] = await Promise.all([startCluster(scope, 2, { options: { args: ['--files.copies=1'] } }), Firnd.start(scope)]);
 });
 
 function overwrite(path, offset = 300_000) {

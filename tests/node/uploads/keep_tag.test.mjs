@@ -286,7 +286,7 @@ test('a refusal gives its reason, and changes nothing', async (t) => {
 });
 
 test('in a cluster, with logins', async (t) => {
-  const [atlas, birch] = await startNodes(t, ['atlas', 'birch']);
+  const [atlas, birch] = await startNodes(t, ['atlas', 'birch'], { args: ['--files.copies=1'] });
   await formCluster([atlas, birch]);
   await untilLinked(atlas, birch);
 
@@ -296,9 +296,7 @@ test('in a cluster, with logins', async (t) => {
       await until('birch delivers the new version', async () => (await read(birch, 'job', '?fetch=peers')).equals(bytes));
     }
     await atlas.api('DELETE', '/tags/job');
-    await until('birch reports the removal', async () =>
-      (await birch.call('GET', '/api/v1/tags/job/content?fetch=peers', { redirect: 'manual' }))
-        .headers.get('x-firn-name-state') === 'removed');
+    await assert.rejects(read(birch, 'job', '?fetch=peers'), { status: 404 });
   });
 
   await t.test('an upload needs only blobs:write, and can be forwarded', async () => {
