@@ -3,7 +3,8 @@
 // The model is the list of references that the user has not removed. Its invariants are:
 //
 // 1. Each reference reads back, whatever shares its bytes.
-// 2. A command ends the reference that it names. Only --force also ends the content's tags.
+// 2. A command ends the reference that it names. Only --force also ends the content's tags. The consumer has
+//    no files, but names of blobs, and all names of one blob are one hold.
 // 3. After an hour, an upload can have all space for which `firn ls --why` shows no hold.
 // 4. A doubtful base is evicted last. The printed commands and a day free everything.
 // 5. A node that starts above its quota evicts nothing that has a hold.
@@ -25,10 +26,11 @@ import { find, holdsOn, isStored, QUOTA, Site } from './site.mjs';
 /**
  * @typedef {object} Reference
  * @property {object} node on which the user removes it
- * @property {string} kind a kind of hold, or 'share'
+ * @property {string} kind a kind of hold
  * @property {string} name
  * @property {string} hash of the content or its folder
  * @property {Record<string, Buffer>} files by their paths in the folder; '' for the content itself
+ * @property {boolean} [isFile] a file or folder of the cluster, rather than the name of a blob
  * @property {string} [base] the version of an overlay
  * @property {NbdClient} [disk] the connection of a VM
  */
@@ -56,7 +58,8 @@ const argumentsOf = (command) => command.split(' ').slice(1);
 const imagePath = (name) => `/images/${name.replace(':', '/')}`;
 const describe = (ref) => `the ${ref.kind} ${ref.name} (${ref.hash.slice(0, 10)}) on ${ref.node.name}`;
 
-async function resolves({ node, name, hash }) {
+async function resolves({ node, name, hash, isFile }) {
+  if (isFile) return (await find(node, `/files/${name}?format=entry`))?.hash === hash;
   return (await find(node, `/resolve?what=${name}`)).matches.some((match) => match.hash === hash);
 }
 
@@ -180,10 +183,10 @@ export class History {
     this.#refs = this.#refs.filter((ref) => !matches(ref));
   }
 
-  /** A tag or key has one value, whereas a file name has versions. @param {Reference} ref */
+  /** A file, tag or key has one value, whereas several blobs can have one name. @param {Reference} ref */
   #remember(ref) {
     this.#forget(({ node, kind, name, hash }) => node === ref.node && kind === ref.kind && name === ref.name &&
-      (hash === ref.hash || kind === 'tag' || kind === 'document'));
+      (hash === ref.hash || ref.isFile || kind === 'tag' || kind === 'document'));
     this.#site.trace.push(`  new: ${describe(ref)}`);
     this.#refs.push(ref);
     this.#hashes.add(ref.hash);
@@ -208,31 +211,37 @@ export class History {
   async #upload(node, kind, name, path) {
     const { bytes, hash } = this.#pickContent();
     await this.#site.request(node, 'PUT', path, { body: bytes });
-    return this.#remember({ node, kind, name, hash, files: { '': bytes } });
+    return this.#remember({ node, kind, name, hash, files: { '': bytes }, isFile: kind === 'file' && node === this.#site.member });
   }
 
   #addFile() {
     const name = `file${this.#draw.between(1, 3)}`;
-    return this.#upload(this.#pickNode(), 'file', name, `/blobs?name=${name}`);
+    const node = this.#pickNode();
+    // On the member, a named upload also keeps a blob, which the last step must free.
+    const isBlob = node === this.#site.consumer || this.#draw.chance(0.2);
+    return this.#upload(node, 'file', name, isBlob ? `/blobs?name=${name}` : `/files/${name}`);
   }
 
   async #addFolder() {
     const [node, name] = [this.#pickNode(), `folder${this.#draw.between(1, 2)}`];
     const files = this.#writeFiles(`${name}/a`, `${name}/b`);
-    this.#remember({ node, kind: 'folder', name, files, hash: await this.#site.succeed(node, ['add', '-q', '--checksum', name]) });
+    const hash = await this.#site.succeed(node, ['add', '-q', '--checksum', name]);
+    this.#remember({ node, kind: 'folder', name, files, hash, isFile: node === this.#site.member });
   }
 
   async #send() {
     const [node, name] = [this.#site.member, `sent${this.#draw.between(1, 2)}`];
     const files = this.#writeFiles(name);
     const { hash } = JSON.parse(await this.#site.succeed(node, ['send', '--json', '--checksum', name]));
-    for (const kind of ['folder', 'share']) this.#remember({ node, kind, name, hash, files });
+    const content = this.#contents.find(({ bytes }) => bytes === files[name]);
+    this.#remember({ node, kind: 'file', name, hash: content.hash, files: { '': content.bytes }, isFile: true });
+    this.#remember({ node, kind: 'share', name, hash, files });
   }
 
   async #tag() {
     const target = this.#pickRef('file', 'folder');
     if (!target) return;
-    const { node, name, hash } = this.#remember({ ...target, kind: 'tag', name: `tag${this.#draw.between(1, 3)}` });
+    const { node, name, hash } = this.#remember({ ...target, isFile: false, kind: 'tag', name: `tag${this.#draw.between(1, 3)}` });
     await this.#site.succeed(node, ['tag', name, hash]);
   }
 
@@ -331,7 +340,8 @@ export class History {
     assert.equal(args[0], 'rm', `a valid command fails: ${done.err}`);
     if (/have this name/.test(done.err) && args[1] === ref.name) {
       this.#count('ambiguous');
-      return this.#followAdvice(ref, ['rm', ref.hash.slice(0, 12), ...done.err.includes('--name') ? ['--name', ref.name] : []]);
+      const printed = await this.#printedCommand(ref);
+      return printed && this.#followAdvice(ref, printed);
     }
     assert.equal(done.code, code.failed, `a valid command fails: ${done.err}`);
     if (!done.err.includes('--force') || args.includes('--force')) return undefined;
@@ -362,10 +372,10 @@ export class History {
     this.#count(`${last ? 'removed' : 'refused'} ${ref.kind}`);
     if (!last) return;
     assert.ok(!await IS_LISTED[ref.kind]?.(ref), `invariant 2: ${describe(ref)} remains`);
-    const ended = [ref];
+    const ended = [ref, ...ref.isFile ? this.#refs.filter(({ kind, name }) => kind === 'share' && name === ref.name) : []];
+    const isByHash = last[0] === 'rm' && last[1] !== ref.name;
     for (const other of this.#refs.filter(({ node, hash }) => node === ref.node && hash === ref.hash)) {
-      // A share is no hold.
-      if (other.kind === 'share' && ref.kind === 'folder') ended.push(other);
+      if (isByHash && other.kind === ref.kind && !other.isFile) ended.push(other);
       if (other.kind === 'tag' && last.includes('--force') && !await resolves(other)) ended.push(other);
     }
     this.#forget((it) => ended.includes(it));
