@@ -47,11 +47,13 @@ enum err download_follow(struct daemon *daemon, struct followed_download *f,
                          char target[static DOWNLOAD_TARGET_SIZE])
 {
     struct begun_downloads *all = daemon->downloads;
-    const struct begun_download *d;
+    const struct begun_download *d = begun_downloads_find(all, &f->id);
 
-    if (f->role == REDIRECT_BEGINS)
+    if (f->role == REDIRECT_BEGINS) {
+        if (d != NULL)
+            memcpy(f->previous, d->target, sizeof f->previous);
         return begun_downloads_begin(all, &f->id, target);
-    d = begun_downloads_find(all, &f->id);
+    }
     if (d == NULL && f->role == REDIRECT_RESUMES)
         d = begun_downloads_find(all, &f->nameless);
     if (d != NULL && f->role == REDIRECT_RESUMES &&

@@ -40,6 +40,8 @@ struct followed_download {
     /* ---- */
     /* Not empty if the request is refused: the other target that it may continue. */
     char remembered[DOWNLOAD_TARGET_SIZE];
+    /* If the request begins a download: the target of the client's previous one, or "". */
+    char previous[DOWNLOAD_TARGET_SIZE];
 };
 
 /* [http] */

@@ -36,6 +36,10 @@ static const char *const targets[] = {
     "cluster/changes?wait=0&since=",
     "authors?limit=1&cursor=",
     "shares?limit=1&cursor=",
+    "files?cursor=",
+    "files?former=true&cursor=",
+    "files?delimiter=/&prefix=",
+    "files/x",
 };
 
 /* The node has no images and no keys: these calls end after their parameters. */

@@ -33,6 +33,7 @@ struct file_read_job {
     char name[FILE_NAME_SIZE]; /* as much of the path as a name can have */
     bool needs_folder;         /* the path continues, or ends with a slash */
     char file_name[STORE_NAME_MAX + 1]; /* of an attachment */
+    struct store_presence earlier;      /* of the client's previous download */
     /* ---- */
     struct file_item item; /* stays a tombstone for a file in a folder */
     bool is_deleted;
@@ -46,33 +47,72 @@ struct file_read_job {
 
 /* ---- on the loop: the content -------------------------------------------------*/
 
-static void on_base(enum err e, const struct hash *hashes, size_t len,
-                    void *arg)
+static bool parse_target(const char *target, struct hash *out)
+{
+    return strncmp(target, TARGET_PREFIX, strlen(TARGET_PREFIX)) == 0 &&
+           hash_parse(target + strlen(TARGET_PREFIX), out) == ERR_OK;
+}
+
+static void on_earlier(enum err e, void *arg)
 {
     struct file_read_job *r = arg;
 
     if (job_finish_early(&r->open.job, ERR_OK))
         return;
-    r->open.has_base = len > 0;
-    if (len > 0)
-        r->open.base = hashes[0];
+    r->open.has_base = e == ERR_OK && r->earlier.is_complete &&
+                       r->earlier.size > PREDECESSOR_MIN_BYTES;
     blob_open_run(r);
 }
 
-/* An open blob is complete, or its transfer has its base already. */
-static void open_content(struct file_read_job *r)
+/* The list knows no versions on a consumer, nor those of a file in a folder. The client's previous download
+ * of the same URL then takes their place. */
+static void on_older_version(enum err e, const struct hash *hashes, size_t len,
+                             void *arg)
 {
-    struct store *store = r->open.job.node->store;
-    struct blob *b = store_peek(store, &r->open.hash);
-    const struct store_successor version = {.hash = r->open.hash,
-                                            .name = r->file_name};
+    struct file_read_job *r = arg;
 
-    r->reached = REACHED_CONTENT;
-    if (b == NULL && r->item.entry.size > PREDECESSOR_MIN_BYTES)
-        store_find_older_blob(store, &version, on_base, r);
+    if (job_finish_early(&r->open.job, ERR_OK))
+        return;
+    if (len > 0) {
+        r->open.has_base = true;
+        r->open.base = hashes[0];
+    }
+    if (len == 0 && parse_target(r->download.previous, &r->open.base))
+        store_look_up(r->open.job.node->store, &r->open.base, 1, &r->earlier,
+                      on_earlier, r);
+    else
+        blob_open_run(r);
+}
+
+/* The reference keeps a local blob open for blob_open_run(). A partial one has met its base already. */
+static void on_probed(enum err e, struct blob *b, void *arg)
+{
+    struct file_read_job *r = arg;
+    const struct store_successor version = {.hash = r->open.hash};
+
+    if (!job_is_open(&r->open.job))
+        job_finish(&r->open.job, ERR_CLOSED);
+    else if (e == ERR_NOT_FOUND)
+        store_find_older_blob(r->open.job.node->store, &version,
+                              on_older_version, r);
     else
         blob_open_run(r);
     blob_unref(b);
+}
+
+static void open_content(struct file_read_job *r)
+{
+    struct store *store = r->open.job.node->store;
+    const struct file_entry *entry = &r->item.entry;
+    struct blob *b;
+
+    r->reached = REACHED_CONTENT;
+    if (entry->kind == FILE_PLAIN && entry->size <= PREDECESSOR_MIN_BYTES)
+        blob_open_run(r);
+    else if ((b = store_peek(store, &r->open.hash)) != NULL)
+        on_probed(ERR_OK, b, r);
+    else
+        store_get(store, &r->open.hash, on_probed, r);
 }
 
 /* Will the response be 304 or 412, whatever the content is? */
@@ -96,9 +136,7 @@ static void choose_version(void *arg)
     e = download_follow(job->daemon, &r->download, r->target);
     if (e != ERR_OK || download_is_refused(&r->download)) {
         job_finish(job, e);
-    } else if (strncmp(r->target, TARGET_PREFIX, strlen(TARGET_PREFIX)) != 0 ||
-               hash_parse(r->target + strlen(TARGET_PREFIX), &r->open.hash) !=
-                   ERR_OK) {
+    } else if (!parse_target(r->target, &r->open.hash)) {
         job_finish(job, ERR_CORRUPT);
     } else if (hash_equal(&r->open.hash, &r->item.entry.hash) &&
                (r->open.is_head ||

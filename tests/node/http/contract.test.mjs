@@ -999,10 +999,7 @@ test('files and folders', async () => {
     { json: { entries: [{ path: 'photos/1.jpg', hash: (await node.addBytes(pattern(77))).hash }] } });
   await expect(200, 'listFiles', `${API}/files?here=true&holders=true`);
   await expect(200, 'listFiles', `${API}/files?here=true&hashes=${hash},${NOWHERE}`);
-  for (const query of ['versions=current', 'versions=all&q=photos', 'versions=shadowed', 'name=photos'])
-    await expect(200, 'listFiles', `${API}/files?here=true&${query}`);
-  for (const query of ['cursor=x', 'sort=x', 'hashes=x', 'holders=true&limit=101', 'versions=x', 'name=', `name=${'x'.repeat(256)}`,
-    'name=a&q=a', 'name=a&versions=shadowed', 'q=a&versions=shadowed'])
+  for (const query of ['cursor=x', 'sort=x', 'hashes=x', 'holders=true&limit=101', 'prefix=a'])
     await refused(400, 'invalid_request', 'listFiles', `${API}/files?here=true&${query}`);
   await expect(200, 'getBlobFile', `${API}/blobs/${hash}/file?holders=true`);
   await refused(404, 'blob_not_found', 'getBlobFile', `${API}/blobs/${NOWHERE}/file`);
@@ -1011,6 +1008,17 @@ test('files and folders', async () => {
   await expect(200, 'listFolderEntries', `${API}/blobs/${hash}/entries`);
   await refused(404, 'file_not_found', 'listFolderEntries', `${API}/blobs/${hash}/entries?path=x`);
   await refused(400, 'invalid_request', 'listFolderEntries', `${API}/blobs/${hash}/entries?cursor=9`);
+});
+
+test('files by name', async () => {
+  const path = `${API}/files/contract/a.txt`;
+  await expect(201, 'putFile', `${path}?mode=600`, { body: 'a' });
+  await refused(412, 'precondition_failed', 'putFile', path, { body: 'b', headers: { 'if-none-match': '*' } });
+  await expect(200, 'getFile', path);
+  await expect(200, 'listFiles', `${API}/files?delimiter=/`);
+  await expect(200, 'deleteFile', path);
+  await refused(404, 'file_not_found', 'getFile', path);
+  await refused(404, 'file_not_found', 'deleteFile', path);
 });
 
 test('imports', async () => {

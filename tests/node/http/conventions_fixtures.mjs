@@ -74,6 +74,12 @@ async function addTag({ node }) {
   return { params: { name } };
 }
 
+async function addFile({ node }) {
+  const name = `a/${unique()}`;
+  await node.api('PUT', `/files/${name}`, { body: bytes() });
+  return { params: { name } };
+}
+
 async function addShare({ node }) {
   const id = await addBlob(node);
   await node.ticket(id);
@@ -199,6 +205,7 @@ export const resources = {
   '/image-uploads/{id}': (world) => addUpload(world, 'image-uploads'),
   '/blobs/{hash}/entries': async ({ node }) => ({ params: { hash: await addFolder(node) } }),
   '/collections/{hash}': async ({ node }) => ({ params: { hash: await addFolder(node), path: 'a/b' } }),
+  '/files/{name}': addFile,
   '/shares/{id}': addShare,
   '/access/tickets/{id}': addShare,
   '/tags/{name}': addTag,
@@ -294,7 +301,8 @@ export const requests = {
     const { hash } = await single.addBytes(content);
     return { body: batchOf([content]), observe: `${API}/blobs/${hash}` };
   },
-  listFiles: listOf(({ node }) => addFolder(node)),
+  listFiles: listOf(addFile),
+  putFile: () => ({ body: bytes() }),
   listShares: listOf(addShare),
   listCollections: listOf(({ node }) => addFolder(node)),
   addCollection: async (world) => ({ ...await taggedUpload(world), body: undefined,

@@ -44,6 +44,19 @@ TEST(uri, what_follows_the_last_segment_is_left_as_it_came)
     uri_clear(&u);
 }
 
+TEST(uri, the_names_of_files_are_bytes)
+{
+    struct uri u;
+
+    CHECK_OK(uri_parse("/api/v1/files/a+%ff/%0a?file_name=%fe", &u, &em));
+    CHECK_STR(u.rest, "a+%ff/%0a");
+    CHECK_STR(uri_param(&u, "file_name"), "\xfe");
+    uri_clear(&u);
+    check_refused("/api/v1/files?prefix=%00", ERR_PARSE);
+    check_refused("/api/v1/files?cursor=%ff", ERR_PARSE);
+    check_refused("/api/v1/blobs?q=%ff", ERR_PARSE);
+}
+
 TEST(uri, the_path_of_a_file_in_a_collection_is_left_as_it_came)
 {
     struct uri u;
