@@ -192,7 +192,7 @@ test('a read fetches only the requested part of a folder', async () => {
   assert.match(zip.body.toString('latin1'), /^PK.*sub\/2/s);
   assert.equal(await holds(host, train.hash), false);
 
-  assert.deepEqual(pathsIn(await read(host, 'sets/data')), ['data/labels', 'data/train/1', 'data/val/1', 'data/val/sub/2', 'data/val/sub/link']);
+  assert.deepEqual(pathsIn(await read(host, 'sets/data')), ['data/', 'data/labels', 'data/train/1', 'data/val/1', 'data/val/sub/2', 'data/val/sub/link']);
   assert.equal((await get(c, 'sets/data', { 'if-none-match': `"${folder.hash}"` })).status, 304);
   for (const path of ['none', 'val/sub/link', 'labels/x']) await refused(host, 404, 'file_not_found', 'getFile', `/sets/data/${path}`);
   await refused(host, 400, 'invalid_request', 'getFile', '/sets/data/labels?format=tar');
