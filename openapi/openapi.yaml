@@ -1557,7 +1557,7 @@ paths:
             multipart/byteranges: {schema: {type: string, format: binary}}
         "304": {$ref: "#/components/responses/NotModified"}
         "400": {$ref: "#/components/responses/Problem"}
-        "404": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/FileNotFound"}
         "409": {$ref: "#/components/responses/Problem"}
         "416": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
@@ -1657,7 +1657,7 @@ paths:
               schema: {$ref: "#/components/schemas/FileEntry"}
               example: {name: models/llama.bin, hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: file, size: 339738624, mode: "0644", mtime: null, file_name: null, writer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, writer_name: atlas, time: "2026-11-20T10:11:12.345Z"}
         "400": {$ref: "#/components/responses/Problem"}
-        "404": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/FileNotFound"}
         "409": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
@@ -8052,6 +8052,11 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/FileWritten"}
           example: {name: models/llama.bin, hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: file, size: 339738624, mode: "0644", mtime: null, file_name: null, writer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, writer_name: atlas, time: "2026-11-20T10:11:12.345Z", previous: null, created: true}
+    FileNotFound:
+      description: The name, the path or the owner does not exist.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      content:
+        application/problem+json: {schema: {$ref: "#/components/schemas/FileProblem"}}
     BaseListing:
       description: The listing, as `docs/internals/protocol.md` specifies it under "Delta uploads".
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
@@ -11565,9 +11570,24 @@ components:
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
         lines: {type: integer, format: int64, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
         written: {type: integer, format: int64, minimum: 0}
-        deleted: {type: [integer, boolean], minimum: 0, description: "A number for a bulk write. For `file_not_found` of `/files`: the name has been deleted."}
+        deleted: {type: integer, format: int64, minimum: 0}
         failed: {type: integer, format: int64, minimum: 0}
         errors: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/DocLineError"}}
+    FileProblem:
+      type: object
+      description: A `Problem` in which `deleted` is a flag.
+      required: [type, title, status, detail, code, hint, instance, request_id, retryable]
+      properties:
+        type: {type: string, format: uri}
+        title: {type: string}
+        status: {type: integer, minimum: 400, maximum: 599}
+        detail: {type: string}
+        code: {$ref: "#/components/schemas/ProblemCode"}
+        hint: {type: string}
+        instance: {type: string, format: uri}
+        request_id: {type: string}
+        retryable: {type: boolean}
+        deleted: {type: boolean, description: "For `file_not_found`: the name, or a name above it, has been deleted."}
     ProblemCode:
       type: string
       enum:
