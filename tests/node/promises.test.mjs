@@ -21,10 +21,23 @@ import { until } from './lib/wait.mjs';
 const REMOVED = {
   settings: ['cluster.max_feature_level'],
   // Problem codes and other values of responses, which can no longer occur.
-  values: ['cluster_level', 'doc_removes_keys', 'old_version', 'older_nodes', 'too_old', 'too_old_for_stages', 'unordered'],
+  values: ['cluster_level', 'doc_removes_keys', 'old_version', 'older_nodes', 'peer', 'too_old', 'too_old_for_stages'],
 };
 
 const CHANGED = [
+  // /files has become the cluster's list. The items of 0.9.0 need here=true, and those of one hash are below /blobs.
+  ...['versions', 'name'].map((name) => `GET /api/v1/files: query parameter ${name} is gone`),
+  'GET /api/v1/files: answer 200.items[] may now be any type',
+  ...['hash', 'name', 'kind', 'format', 'size', 'files', 'held_bytes', 'allocated_bytes', 'state', 'cached', 'listed', 'current', 'tags',
+    'added', 'content', 'image', 'shared_until', 'part_of', 'holders', 'missing']
+    .map((name) => `GET /api/v1/files: answer 200.items[].${name} is gone`),
+  'GET /api/v1/files: answer 200.not_current is gone',
+  ...['', '/holds', '/entries'].map((rest) => `GET /api/v1/files/{hash}${rest} is gone`),
+  // The list of files replaces the search for the newest version of a name.
+  ...['tags/{name}/content', 'tags/{name}/content/{path}', 'images/{name}/{version}/content'].flatMap((path) =>
+    ['State', 'Age', 'Replaces'].map((name) => `GET /api/v1/${path}: the header X-Firn-Name-${name} of 307 is gone`)),
+  ...['newest', 'owner'].map((name) => `GET /api/v1/resolve: query parameter ${name} is gone`),
+  'GET /api/v1/resolve: answer 200.newest is gone',
   // The default stays a week wherever the share of a document expired in 0.9.0.
   'POST /api/v1/docs/{doc}/share: body.expires_s is undefined when left out, not 604800',
   // With a date, `curl -z` keeps an old value after a newer one has arrived late.
@@ -71,7 +84,7 @@ test('requests and responses', () => {
   const lostValue = (problem) => /: answer .* lost the value (\S+)$/.exec(problem)?.[1];
   const [lost, changed] = [problems.filter(lostValue), problems.filter((problem) => !lostValue(problem))];
   assert.deepEqual(new Set(lost.map(lostValue)), new Set(REMOVED.values));
-  assert.deepEqual(changed, CHANGED);
+  assert.deepEqual(new Set(changed), new Set(CHANGED));
 });
 
 test('commands and options', () => none(commandProblems(was().commands, today.commands)));

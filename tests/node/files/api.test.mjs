@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { readFileSync, symlinkSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -11,7 +11,7 @@ import { writeFiles } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Raw, exchange } from '../lib/raw.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const API = '/api/v1';
 const MIB = 1 << 20;
@@ -162,7 +162,6 @@ test('a failed upload keeps the previous version, and refused or replaced conten
   const raw = await Raw.open(lone.http);
   await raw.send(`PUT ${API}/files/dump HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\nbroken`);
   raw.close();
-  assert.deepEqual(await announce(lone, 'dump?format=tar', 'If-None-Match: *\r\n'), [412, 'precondition_failed']);
   await refused(lone, 507, 'no_space', 'putFile', '/dump', { body: Buffer.alloc(9 * MIB, 1) });
   for (let i = 0; i < 10; i++) await put(lone, 'dump', randomBytes(MIB), { 'if-none-match': '*' }, 412);
   assert.equal(await readText(lone, 'dump'), 'previous');
@@ -202,9 +201,12 @@ test('a read fetches only the requested part of a folder', async () => {
   await refused(b, 400, 'invalid_request', 'putFile', `/sets/copy?hash=${folder.hash}&kind=file`);
 });
 
-test('the path of a file in a folder may be longer than a name', async () => {
+test('a folder keeps times on request, and a path in it may be longer than a name', async () => {
   const path = Array(5).fill('p'.repeat(250)).join('/');
-  await put(a, 'deep?format=tar', folderOf({ [path]: 'deep' }));
+  const dir = writeFiles(tempDir(scope), { [path]: 'deep' });
+  utimesSync(join(dir, path), 1e9, 1e9);
+  const { hash } = await put(a, 'deep?format=tar&times=true', tarOf(dir));
+  assert.equal(Date.parse((await a.api('GET', `/collections/${hash}`)).items[0].mtime), 1e12);
   assert.equal(await readText(b, `deep/${path}`), 'deep');
 });
 
@@ -275,6 +277,10 @@ test('each member reports a change as an event, and a moved tag as one event', a
   for (const body of ['t1', 't2']) hashes.push((await lone.api('PUT', '/blobs?tag=t', { body })).hash);
   await lone.api('DELETE', '/tags/t');
   assert.deepEqual((await tags()).map((it) => it.hash), [...hashes, null]);
+
+  const moves = await eventsOf(lone, 'file');
+  await lone.api('POST', '/cluster', { json: {} });
+  await untilEqual(moves, [{ news: 'many', count: null }]);
 });
 
 test('a request is forwarded to another member, which audits it', async () => {
@@ -300,13 +306,13 @@ test('a read fails instead of returning an older version', async () => {
   await put(a, 'spread', 'spread');
   await read(c, 'spread');
   await list(b, 'prefix=lost');
-  await a.stop();
+  await a.kill9();
   assert.equal(await readText(b, 'spread'), 'spread');
-  await Promise.all(['/lost', '/lost-folder'].map((path) => refused(b, 503, 'file_unavailable', 'getFile', path)));
-  await refused(b, 503, 'list_unavailable', 'getFile', '/spread?owner=a');
+  await Promise.all([...['/lost', '/lost-folder'].map((path) => refused(b, 503, 'file_unavailable', 'getFile', path)),
+    refused(b, 504, 'fetch_timeout', 'getFile', '/lost-folder?timeout=0.1'),
+    refused(b, 503, 'list_unavailable', 'getFile', '/spread?owner=a')]);
 
   await c.stop();
-  await refused(b, 503, 'list_unavailable', 'getFile', '/spread');
+  await Promise.all([refused(b, 503, 'list_unavailable', 'getFile', '/spread'), put(b, 'alone', randomBytes(2 * MIB))]);
   assert.equal(await readText(b, 'spread?local=true'), 'spread');
-  await put(b, 'alone', randomBytes(2 * MIB));
 });

@@ -305,9 +305,11 @@ describe('signed versions', { concurrency: 3 }, () => {
     assert.deepEqual((await listed(signer))[1].signatures ?? [], []);
   });
 
-  test('neither another spelling nor a tag substitutes for a missing image', async (t) => {
+  test('no other spelling, tag or file substitutes for a missing image', async (t) => {
     const node = await Firnd.start(t, { args: trusting(newPublisher(t).entry('debian')) });
     const { hash } = await node.addBytes(randomBytes(1000), { tag: 'debian:1' });
+    await node.api('PUT', `/files/debian:1?hash=${hash}`);
+    for (const query of ['', '?format=entry']) assert.equal(await statusOf(node, `/files/debian:1${query}`), 404);
     await writeEntry(node, `image/Debian/1/${hash}`, { size: 1000, format: 'raw' });
     await refuses(node, ['Debian:1']);
     for (const command of [['get'], ['images', 'get']])
