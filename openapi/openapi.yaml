@@ -1515,10 +1515,8 @@ paths:
         - {name: owner, in: query, description: "The name or id of a member, which must respond (`list_unavailable`) and must have written the current version (`wrong_owner`).", schema: {type: string}}
         - name: timeout
           in: query
-          description: |
-            For a file, the seconds to wait for the first byte and for each later part; the default
-            is 30. For an archive, the seconds to wait for all files; the default is one day.
-          schema: {type: number, minimum: 0.1, maximum: 3600}
+          description: Seconds to wait for the first missing byte, and for each later part.
+          schema: {type: number, minimum: 0.1, maximum: 3600, default: 30}
         - name: download
           in: query
           description: File name under which browsers save the content. If empty, the file's own name is used.

@@ -22,13 +22,19 @@ bool long_poll_is_requested(const struct call *c)
     return uri_param(&c->uri, "wait") != NULL;
 }
 
-bool long_poll_prepare(struct long_poll *p, struct call *c)
+void long_poll_watch_client(struct long_poll *p, struct call *c)
 {
     struct http_job *job = c->job;
-    const char *known = call_header(c, WATCH_STATUS_HEADER);
 
     job->timeout_ms = 0;
     p->has_client = true;
+}
+
+bool long_poll_prepare(struct long_poll *p, struct call *c)
+{
+    const char *known = call_header(c, WATCH_STATUS_HEADER);
+
+    long_poll_watch_client(p, c);
     if (known != NULL && long_poll_is_requested(c) && !route_is_write(c->route))
         snprintf(p->known_status, sizeof p->known_status, "%s", known);
     return long_poll_read_wait(c, &p->wait_ms);

@@ -57,6 +57,9 @@ bool long_poll_is_requested(const struct call *c);
  * client's connection. False: an error was replied. */
 bool long_poll_prepare(struct long_poll *p, struct call *c);
 
+/* [http] The same without reading `wait`, for a route in which that parameter has another meaning. */
+void long_poll_watch_client(struct long_poll *p, struct call *c);
+
 /* [http] The problem to report if a wait has ended before its goal was reached. */
 enum problem long_poll_problem(const struct call *c);
 

@@ -24,7 +24,6 @@
 /* A content that calls itself HTML must not become a page of this node. */
 #define BLOB_CSP "default-src 'none'; sandbox"
 
-#define PULL_WAIT_MS 30000
 #define REPAIR_WAIT_MS 10000 /* for a client that did not ask to wait */
 /* A guest's system gives up its disk at the first error. */
 #define DISK_WAIT_MS 600000

@@ -75,6 +75,7 @@ bool blob_get_prepare(struct call *c, struct blob_open_job *get, bool is_disk);
 /* The same for a file of the cluster. Missing bytes are fetched from members, and the caller supplies
  * the default file name. */
 bool blob_get_prepare_named(struct call *c, struct blob_open_job *get);
+#define PULL_WAIT_MS 30000 /* the default of `timeout` */
 /* Check the parameters of a download. `timeout` replaces `*wait_ms`. False: replied. */
 bool blob_get_check_query(struct call *c, uint64_t *wait_ms);
 /* For an address that can move: reply with 304, or with the headers alone, without opening the blob. */

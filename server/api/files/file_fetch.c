@@ -9,6 +9,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "transfers/transfer.h"
+#include "transfers/transfers.h"
 
 #define TRANSFERS_MAX 16 /* of one request at a time */
 #define WAIT_MS (UINT64_C(24) * 3600 * 1000)
@@ -26,6 +27,8 @@ struct file_fetch_job {
     size_t len, started, ended;
     bool is_sequence;
     call_fn *then;
+    uint64_t stall_ms;              /* the longest wait without progress */
+    uint64_t progress, progress_ms; /* see has_stalled(); loop time */
     struct fetch_slot slots[TRANSFERS_MAX];
     /* ---- */
     enum err failure; /* of a transfer; explained by job.em */
@@ -59,14 +62,34 @@ static bool has_failed(const struct fetch_slot *slot)
     return is_failure;
 }
 
+/* A transfer may be waiting for another one that fetches the same blob, so the bytes of all transfers
+ * count. On a busy node, the failure of an attempt ends the wait instead. */
+static bool has_stalled(struct file_fetch_job *f)
+{
+    const uint64_t now_ms = loop_now_ms(f->job.node->loop);
+    struct blobs_stats stats;
+    uint64_t progress;
+
+    transfers_get_stats(f->job.node->transfers, &stats);
+    progress = stats.bytes_rx + stats.bytes_copied + f->ended;
+    if (f->progress_ms == 0 || progress != f->progress) {
+        f->progress = progress;
+        f->progress_ms = now_ms;
+    }
+    if (now_ms - f->progress_ms < f->stall_ms)
+        return false;
+    note_failure(f, ERR_TIMEOUT, "no peer delivered the data in time");
+    return true;
+}
+
 static bool has_any_failed(struct long_poll *p)
 {
-    const struct file_fetch_job *f = LIST_ENTRY(p, struct file_fetch_job, poll);
+    struct file_fetch_job *f = LIST_ENTRY(p, struct file_fetch_job, poll);
 
     for (size_t i = 0; i < TRANSFERS_MAX; i++)
         if (f->slots[i].transfer != 0 && has_failed(&f->slots[i]))
             return true;
-    return false;
+    return has_stalled(f);
 }
 
 static void unwatch_transfers(struct long_poll *p)
@@ -178,12 +201,14 @@ void file_fetch(struct call *c, const struct file_fetch *what, call_fn *then)
     struct file_fetch_job *f = call_job(c, sizeof *f, fetch_run, fetch_release);
 
     assert(what->len > 0);
-    if (f == NULL || !long_poll_prepare(&f->poll, c))
+    if (f == NULL)
         return;
+    long_poll_watch_client(&f->poll, c);
     f->poll.wait_ms = WAIT_MS;
     f->poll.is_ready = has_any_failed;
     f->poll.detach = unwatch_transfers;
-    if (!blob_get_check_query(c, &f->poll.wait_ms))
+    f->stall_ms = PULL_WAIT_MS;
+    if (!blob_get_check_query(c, &f->stall_ms))
         return;
     f->hashes = calloc(what->len, sizeof *f->hashes);
     if (f->hashes == NULL) {

@@ -15,7 +15,8 @@ struct file_fetch {
     bool is_sequence;          /* also fetch their children */
 };
 
-/* Run `then` when the content is local, or reply with an error. The parameter `timeout` limits the wait.
+/* Run `then` when the content is local, or reply with an error. The parameter `timeout` limits each wait
+ * for further bytes, as it does for a blob.
  * This replaces the call's job, and leaves c->state alone. */
 void file_fetch(struct call *c, const struct file_fetch *what, call_fn *then);
 

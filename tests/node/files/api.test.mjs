@@ -122,7 +122,7 @@ test('a former version is listed, and its hash restores it on another member', a
   assert.deepEqual(former.map((it) => [it.name, it.hash, it.ended >= it.time]), versions.map((hash) => ['former/x', hash, true]));
   assert.deepEqual(await names(a, 'former=true&prefix=former/&q=Y'), []);
 
-  assert.equal((await put(b, `former/x?hash=${versions[2]}`)).size, 2);
+  assert.equal((await put(b, `former/x?hash=${versions[2]}&wait=3600`)).size, 2);
   assert.equal(await readText(c, 'former/x'), 'f1');
   await refused(b, 404, 'blob_not_found', 'putFile', `/former/x?hash=${'1'.repeat(64)}`);
   await refused(b, 400, 'invalid_request', 'putFile', `/former/x?hash=${versions[2]}&kind=folder`);
@@ -308,8 +308,7 @@ test('a read fails instead of returning an older version', async () => {
   await list(b, 'prefix=lost');
   await a.kill9();
   assert.equal(await readText(b, 'spread'), 'spread');
-  await Promise.all([...['/lost', '/lost-folder'].map((path) => refused(b, 503, 'file_unavailable', 'getFile', path)),
-    refused(b, 504, 'fetch_timeout', 'getFile', '/lost-folder?timeout=0.1'),
+  await Promise.all([...['/lost', '/lost-folder'].map((path) => refused(b, 503, 'file_unavailable', 'getFile', `${path}?timeout=0.5`)),
     refused(b, 503, 'list_unavailable', 'getFile', '/spread?owner=a')]);
 
   await c.stop();
