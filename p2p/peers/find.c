@@ -82,7 +82,11 @@ static void add_finding(const struct peers *p, struct peers_match *out,
     struct peers_match *m = find_match(out, len, f);
     const struct peer *peer = peers_get(p, &f->peer);
 
-    if (m == NULL || m->peers_len == PEERS_MATCH_MAX_PEERS)
+    if (m == NULL)
+        return;
+    /* A peer that has read only a part of a folder has its sequence as a plain blob. */
+    m->is_sequence |= f->match.is_sequence;
+    if (m->peers_len == PEERS_MATCH_MAX_PEERS)
         return;
     /* A peer may name a hash twice. */
     for (size_t i = 0; i < m->peers_len; i++)

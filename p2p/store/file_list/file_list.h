@@ -155,6 +155,9 @@ ERR_RESULT enum err file_entries_get(struct db *db, const char *name,
 ERR_RESULT enum err file_rows_get(struct db *db, const char *name,
                                   struct file_entry *out);
 
+/* [store thread] ERR_NOT_FOUND unless a current or former version is a folder with this hash. */
+ERR_RESULT enum err file_find_folder(struct db *db, const struct hash *h);
+
 /* Receives the entries of a walk. An error ends the walk, and is its result. */
 typedef enum err file_walk_fn(const struct file_entry *e, void *arg);
 /* [store thread] The rows from this position on, or with this hash, in the order of names. */

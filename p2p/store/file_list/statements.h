@@ -15,6 +15,9 @@
     X(FILE_ENTRY_BELOW, "SELECT " FILE_COLUMNS " FROM file_entries "           \
                         "WHERE name > ?1 AND name < ?2 AND kind <> 0 LIMIT 1") \
     X(FILE_ENTRY_PUT, "REPLACE INTO file_entries VALUES (" FILE_VALUES ")")    \
+    X(FILE_FOLDER_ANY,                                                         \
+      "SELECT 1 FROM file_entries WHERE hash = ?1 AND kind = 2 UNION ALL "     \
+      "SELECT 1 FROM file_former WHERE hash = ?1 AND kind = 2 LIMIT 1")        \
     X(FILE_ROW_GET, "SELECT " FILE_COLUMNS " FROM file_rows WHERE name = ?1")  \
     X(FILE_ROW_WALK, "SELECT " FILE_COLUMNS " FROM file_rows "                 \
                      "WHERE name >= ?1 ORDER BY name")                         \

@@ -174,6 +174,17 @@ enum err file_former_walk(struct db *db, const char *name, uint64_t version,
     return e;
 }
 
+enum err file_find_folder(struct db *db, const struct hash *h)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_FILE_FOLDER_ANY);
+    enum err e;
+
+    db_bind_hash(st, 1, h);
+    e = db_find(db, st);
+    sqlite3_reset(st);
+    return e;
+}
+
 /* ---- entries ------------------------------------------------------------------*/
 
 static void count_entry(struct file_totals *t, const struct file_entry *e,

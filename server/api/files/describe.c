@@ -12,13 +12,13 @@
 #include "formats/collection.h"
 #include "server/api/files/summarize.h"
 #include "store/children.h"
+#include "store/file_list/file_list.h"
 #include "store/named/named.h"
 
 struct description {
     struct store *store;
     struct file_entry *entry;
     enum describe_as as;
-    bool is_guess; /* only its size suggests that the blob is a collection */
     store_done_fn *done;
     void *arg;
 
@@ -50,19 +50,6 @@ static void end_description(struct description *d, enum err e)
     free(d->held);
     d->done(e, d->arg);
     free(d);
-}
-
-static void describe_blob(struct description *d);
-
-/* The blob has turned out not to be a complete collection. */
-static void end_collection(struct description *d, enum err e)
-{
-    if (d->is_guess && (e == ERR_PARSE || e == ERR_NOT_FOUND)) {
-        close_blobs(d);
-        describe_blob(d);
-    } else {
-        end_description(d, e);
-    }
 }
 
 static void end_as(struct description *d, enum file_entry_kind kind,
@@ -165,7 +152,7 @@ static void on_parsed(enum err e, void *arg)
         store_look_up(d->store, d->children + 1, d->files, d->held, on_files,
                       d);
     else
-        end_collection(d, e != ERR_OK ? e : d->parsed);
+        end_description(d, e != ERR_OK ? e : d->parsed);
 }
 
 static void on_metadata(enum err e, struct blob *b, void *arg)
@@ -176,7 +163,7 @@ static void on_metadata(enum err e, struct blob *b, void *arg)
     if (e == ERR_OK)
         store_work(d->store, read_collection, on_parsed, d);
     else
-        end_collection(d, e);
+        end_description(d, e);
 }
 
 static void on_sequence(enum err e, struct blob *b, void *arg)
@@ -193,7 +180,7 @@ static void on_sequence(enum err e, struct blob *b, void *arg)
     if (e == ERR_OK)
         store_get(d->store, (const struct hash *)blob_data(b), on_metadata, d);
     else
-        end_collection(d, e);
+        end_description(d, e);
 }
 
 /* ---- a blob ----------------------------------------------------------------*/
@@ -208,34 +195,41 @@ static void on_blob(enum err e, void *arg)
         end_description(d, e != ERR_OK ? e : ERR_NOT_FOUND);
 }
 
-static void describe_blob(struct description *d)
-{
-    store_look_up_batch(d->store, &d->entry->hash, 1, &d->blob, on_blob, d);
-}
-
 static void describe_content(struct description *d, bool is_collection)
 {
     if (is_collection)
         store_get(d->store, &d->entry->hash, on_sequence, d);
     else
-        describe_blob(d);
+        store_look_up_batch(d->store, &d->entry->hash, 1, &d->blob, on_blob, d);
 }
 
-/* A node that has read only a part of a folder has its index as two plain blobs. The empty blob has no
- * row. */
+static enum err find_folder(struct db *db, void *arg)
+{
+    return file_find_folder(db, &((struct description *)arg)->entry->hash);
+}
+
+static void on_folder(enum err e, void *arg)
+{
+    if (e == ERR_OK || e == ERR_NOT_FOUND)
+        describe_content(arg, e == ERR_OK);
+    else
+        end_description(arg, e);
+}
+
+/* A node that has read only a part of a folder has its sequence as a plain blob, so only the list shows
+ * what that blob is. The empty blob has no row. */
 static void on_row(enum err e, const struct store_item *items, size_t len,
                    bool more, void *arg)
 {
     struct description *d = arg;
 
-    if (e != ERR_OK && e != ERR_NOT_FOUND) {
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
         end_description(d, e);
-        return;
-    }
-    d->is_guess = e == ERR_OK && !items[0].is_sequence &&
-                  items[0].size % HASH_SIZE == 0 &&
-                  items[0].size <= SEQUENCE_MAX_BYTES;
-    describe_content(d, d->is_guess || (e == ERR_OK && items[0].is_sequence));
+    else if (e == ERR_OK && !items[0].is_sequence &&
+             items[0].size % HASH_SIZE == 0)
+        store_step(d->store, STORE_READ, find_folder, on_folder, d);
+    else
+        describe_content(d, e == ERR_OK && items[0].is_sequence);
 }
 
 void file_describe(struct store *s, struct file_entry *entry,

@@ -13,7 +13,7 @@ enum describe_as {
     /* A collection. If its only entry is a top-level file, the entry describes that file: `hash`, `mode`,
      * `mtime` and `file_name` become those of the file. Otherwise it becomes a folder. */
     DESCRIBE_COLLECTION,
-    /* DESCRIBE_COLLECTION if the store knows the blob as a collection, or has its metadata, and otherwise DESCRIBE_BLOB. */
+    /* DESCRIBE_COLLECTION if the store or the list of files knows the blob as a collection, and otherwise DESCRIBE_BLOB. */
     DESCRIBE_ANY
 };
 

@@ -303,12 +303,15 @@ test('a read fails instead of returning an older version', async () => {
   await put(b, 'lost', 'older');
   await put(a, 'lost', 'newer');
   await put(a, 'lost-folder?format=tar', folderOf({ x: 'lost' }));
+  const { hash } = await put(a, 'lost-index?format=tar', folderOf({ x: 'only on a' }));
+  await read(c, 'lost-index?format=json');
   await put(a, 'spread', 'spread');
   await read(c, 'spread');
   await list(b, 'prefix=lost');
   await a.kill9();
   assert.equal(await readText(b, 'spread'), 'spread');
   await Promise.all([...['/lost', '/lost-folder'].map((path) => refused(b, 503, 'file_unavailable', 'getFile', `${path}?timeout=0.5`)),
+    refused(b, 404, 'blob_not_found', 'putFile', `/not-its-index?hash=${hash}`),
     refused(b, 503, 'list_unavailable', 'getFile', '/spread?owner=a')]);
 
   await c.stop();
