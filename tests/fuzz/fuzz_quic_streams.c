@@ -93,7 +93,7 @@ static const struct client_request {
     {"POST /api/v1/transfers",
      "{\"hash\":\"" NEWER_BLOB "\",\"base\":\"" LOCAL_BLOB "\"," SOURCE "}"},
     {"POST /api/v1/peers/" PEER "/ping", "{\"count\":1,\"size\":0}"},
-    {"GET /api/v1/resolve?what=other&peers=true", ""},
+    {"GET /api/v1/resolve?what=" NEWER_BLOB "&peers=true", ""},
     {"GET /api/v1/blobs/" SMALL_BLOB "/providers", ""},
     {"GET /api/v1/nodes/" PEER "/node", ""},
     {"POST /api/v1/diag/bandwidth-test",

@@ -1,5 +1,5 @@
 /* Gives each top-level folder of a collection with several top-level entries a collection of its
- * own. After `firn send disk.qcow2 photos/`, any member can then find and fetch `photos` alone.
+ * own. If a collection has `disk.qcow2` and `photos/`, the node can then resolve `photos` alone.
  * Such a part belongs to its parent like a file: it is not listed, and is deleted with the parent. */
 #pragma once
 

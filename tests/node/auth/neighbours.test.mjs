@@ -24,7 +24,7 @@ async function link(node, ...others) {
 
 const addFile = async (node, name, size = 100) =>
   (await node.api('POST', `/blobs?name=${name}`, { body: randomBytes(size) })).hash;
-const search = async (node, name) => (await node.api('GET', `/resolve?what=${name}&peers=true`)).matches.length;
+const knowsFile = async (node, name) => (await node.call('GET', `/api/v1/files/${name}?format=entry`)).status === 200;
 const finds = async (node, hash) => (await node.tryFetch({ hash })).state === 'completed';
 const shareDoc = (node, doc, json) => node.call('POST', `/api/v1/docs/${doc}/share`, { json: { mode: 'read', ...json } });
 const valueOf = async (node, doc, key) => (await node.cli(['docs', 'get', doc, key])).out;
@@ -53,7 +53,7 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     // Even the widest rule serves only by hash.
     for (const rule of ['members', 'anyone']) {
       for (const it of [node, neighbour]) await it.succeed(['access', rule]);
-      assert.equal(await search(neighbour, 'secret.txt'), 0);
+      assert.equal(await knowsFile(neighbour, 'secret.txt'), false);
       for (const doc of ['metadata', 'image-catalogue']) {
         const { status } = await neighbour.call('POST', `/api/v1/docs/${doc}/sync`, { json: { peer: node.peer } });
         assert.notEqual(status, 200);
@@ -67,7 +67,7 @@ describe('nodes without a common cluster', { concurrency: 2 }, () => {
     const joined = await neighbour.succeed(['cluster', 'join', '-'], { input: created.out });
     for (const { err } of [created, joined]) assert.match(err, /Every member can download all files of this node/);
     await untilLinked(node, neighbour);
-    assert.equal(await search(neighbour, 'shared.txt'), 1);
+    await until('the member knows the file', () => knowsFile(neighbour, 'shared.txt'));
     await until('the member lists the image', async () => (await neighbour.api('GET', '/images')).items.length === 1);
 
     // The advice at the end of the membership brings the image back.

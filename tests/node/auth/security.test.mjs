@@ -32,8 +32,8 @@ const metadata = (node) => new FirnDoc(node, 'metadata');
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
 const memberIds = async (node) => (await node.api('GET', '/cluster')).members.map((m) => m.id);
 
-const find = async (node, name) =>
-  (await node.api('GET', `/resolve?what=${name}&peers=true`)).matches;
+/** The cluster's files with this name. */
+const find = async (node, name) => (await node.api('GET', `/files?prefix=${name}`)).items;
 
 /** The nodes of a new cluster with a member list, the founder first. */
 async function startMembers(t, size) {

@@ -20,7 +20,7 @@ test('members without a link', async (t) => {
   const dir = tempDir(t);
   const start = async (name) => Object.assign(await Firnd.start(t, {
     cluster: 'unlinked.test', discovery: ['exchange'],
-    args: [`--node.name=${name}`, '--peers.max_links=4'],
+    args: [`--node.name=${name}`, '--peers.max_links=4', '--files.copies=1'],
   }), { name });
   const nodes = await Promise.all(Array.from({ length: SIZE }, (_, i) => start(`n${i}`)));
   for (const [i, node] of nodes.slice(1).entries()) await node.connect(nodes[i].peer);
@@ -49,19 +49,22 @@ test('members without a link', async (t) => {
     await node.quiet(...command, '-o', out);
     return readFileSync(out);
   };
-  const resolve = (node, name) => node.api('GET', `/resolve?what=${name}&peers=true`);
+  const resolve = (node, hash) => node.api('GET', `/resolve?what=${hash}&peers=true`);
   /** A search has a time limit, which a loaded machine can exceed; the result then says so. */
-  const settled = (node, name) => until('the search is complete', async () => {
-    const result = await resolve(node, name);
+  const settled = (node, hash) => until('the search is complete', async () => {
+    const result = await resolve(node, hash);
     return result.missing === undefined && result;
   });
 
-  await t.test('a file is found by name right after a miss', async () => {
+  await t.test('a blob is found right after a miss, and its file by name', async () => {
     const [asker, holder] = await farPair();
-    assert.deepEqual((await settled(asker, 'new.bin')).matches, []);
     const { bytes, hash } = await add(holder, 'new.bin');
-    assert.equal((await settled(asker, 'new.bin')).matches[0]?.hash, hash);
-    assert.deepEqual(await get(asker, 'get', 'new.bin'), bytes);
+    await holder.remove(hash);
+    assert.deepEqual((await settled(asker, hash)).matches[0].names, []);
+    await holder.api('PUT', '/files/again.bin', { body: bytes });
+    assert.deepEqual((await settled(asker, hash)).matches[0].names, ['again.bin']);
+    await until('the entry has arrived', async () => (await asker.call('GET', '/api/v1/files/again.bin?format=entry')).status === 200);
+    assert.deepEqual(await get(asker, 'get', 'again.bin'), bytes);
   });
 
   await t.test('the providers of a blob include an unlinked member', async () => {
@@ -100,9 +103,9 @@ test('members without a link', async (t) => {
     const { hash } = await add(holder, 'guarded.bin');
     const allow = (peers) => holder.api('PUT', '/access', { json: { peers } });
     await allow(nodes.filter((node) => node !== asker).map(({ id }) => id));
-    assert.deepEqual((await settled(asker, 'guarded.bin')).matches, []);
+    assert.deepEqual((await settled(asker, hash)).matches[0].names, []);
     await allow([asker.id]);
-    assert.equal((await settled(asker, 'guarded.bin')).matches[0]?.hash, hash);
+    assert.deepEqual((await settled(asker, hash)).matches[0].names, ['guarded.bin']);
     await allow('members');
   });
 
@@ -144,7 +147,7 @@ test('members without a link', async (t) => {
       (await asker.api('GET', '/images/solo/1/placement').catch(() => ({}))).online === 1);
     await dead.kill9();
     await until('only the dead member is missing', async () => {
-      const { missing } = await resolve(asker, 'absent.bin');
+      const { missing } = await resolve(asker, 'ab'.repeat(32));
       return missing?.length === 1 && missing[0].id === dead.id && missing[0].reason === 'unreachable';
     });
     const { id } = await asker.api('POST', '/transfers', { json: { hash } });

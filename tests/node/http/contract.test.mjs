@@ -162,7 +162,7 @@ test('blobs: list, status, verify, ticket', async () => {
   await expect(200, 'listBlobs', `${API}/blobs?q=a&sort=name&order=desc`);
   const found = await expect(200, 'resolve', `${API}/resolve?what=contract`);
   assert.equal(found.body.level, 'tag');
-  await expect(200, 'resolve', `${API}/resolve?what=contract&newest=true`);
+  await expect(200, 'resolve', `${API}/resolve?what=contract`);
   await refused(400, 'invalid_request', 'resolve', `${API}/resolve?what=`);
   await expect(200, 'resolve', `${API}/resolve?what=nothing&peers=true`);
   await refused(400, 'invalid_request', 'resolve', `${API}/resolve?what=a&peers=maybe`);
