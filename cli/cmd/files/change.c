@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/shell.h"
 #include "cli/client/resolve.h"
 #include "cli/util/confirm.h"
@@ -112,11 +113,13 @@ static enum err confirm(struct cli *c, struct file_change *f, const char *verb,
 {
     const char *writer = api_str(old, "writer_name");
     char who[64], size[HUMAN_SIZE], age[HUMAN_SIZE], question[512];
+    uint64_t now_ms = clock_wall_ms(), written_ms = now_ms;
 
     term_clean(*writer != '\0' ? writer : api_str(old, "writer"), who,
                sizeof who);
     human_size(api_u64(old, "size", 0), size);
-    when_ago(api_str(old, "time"), age);
+    (void)when_parse(api_str(old, "time"), &written_ms);
+    human_age(now_ms > written_ms ? (now_ms - written_ms) / 1000 : 0, age);
     if (f->consent != CONSENT_ASK || f->defers_question) {
         err_set(em,
                 "%s wrote the %s \"%s\" (%s, %s ago). To %s it in the whole "

@@ -242,6 +242,30 @@ static void report_tickets(struct cli *c, const struct opts *o,
                  FILE_HASH_DIGITS, hash);
 }
 
+/* An upload to /blobs, or one from before the upgrade, keeps its space after the file is deleted. */
+static void note_kept_blob(const struct cli *c, const char *hash)
+{
+    const struct thing t = {.method = "GET",
+                            .prefix = "/api/v1/blobs/",
+                            .name = hash,
+                            .suffix = "/holds"};
+    json_auto_t *response = c->quiet || c->json ? NULL : thing_hint(c, &t);
+    const json_t *hold;
+    char command[32];
+    size_t i;
+
+    snprintf(command, sizeof command, "firn rm %.10s", hash);
+    json_array_foreach(json_object_get(response, "holds"), i, hold)
+    {
+        if (strcmp(api_str(hold, "kind"), "cache") != 0 &&
+            strcmp(api_str(hold, "release"), command) == 0)
+            cli_note(c,
+                     "This node also keeps the content as a blob. To free its "
+                     "space, run `%s`.",
+                     command);
+    }
+}
+
 /* A consumer cannot delete the cluster's file, but it may have a blob of that name. */
 static enum err remove_on_consumer(struct cli *c, const struct opts *o,
                                    const char *name, struct errmsg *em)
@@ -276,6 +300,7 @@ static enum err remove_file(struct cli *c, const struct opts *o,
         return remove_on_consumer(c, o, name, em);
     if (e == ERR_OK) {
         file_note_deletion(c, old);
+        note_kept_blob(c, api_str(old, "hash"));
         report_tickets(c, o, name, api_str(old, "hash"));
     }
     return e;

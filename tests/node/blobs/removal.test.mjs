@@ -11,7 +11,7 @@ import { formCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { sql, untilDeleted } from '../lib/stored.mjs';
+import { untilDeleted } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('removing one reference', async (t) => {
@@ -19,7 +19,7 @@ test('removing one reference', async (t) => {
   const dir = realpathSync(tempDir(t));
   await formCluster([node]);
   await node.succeed(['docs', 'new', 'team']);
-  const add = async (name, body) => (await node.api('PUT', `/blobs?name=${encodeURIComponent(name)}`, { body })).hash;
+  const add = async (name, body) => (await node.api('PUT', `/files/${encodeURIComponent(name)}`, { body })).hash;
   const addFolder = (command, name, ...contents) => {
     mkdirSync(join(dir, name));
     contents.forEach((body, i) => writeFileSync(join(dir, name, `file${i}`), body));
@@ -46,56 +46,46 @@ test('removing one reference', async (t) => {
     return image;
   };
 
-  await t.test('the command for an old version spares an identical file', async () => {
+  await t.test('the command for one name spares an identical file', async () => {
     const old = await add('app.conf', 'old');
     for (const name of ['app.conf.bak', '-a b']) await add(name, 'old');
     await add('app.conf', 'new');
-    await node.fails(['rm', 'app.conf'], code.usage, /( app\.conf\n[^]*){2}`firn rm HASH --name app\.conf`/);
-    const id = old.slice(0, 10);
-    assert.deepEqual((await holdsOf(old)).map(({ release }) => release),
-      [`firn rm ${id} --name='-a b'`, `firn rm ${id} --name app.conf`, `firn rm ${id} --name app.conf.bak`]);
-    await node.succeed(['rm', id, '--name=-a b']);
-    await node.succeed(['rm', id, '--name', 'app.conf']);
-    for (const force of [[], ['--force']]) {
-      await node.fails(['rm', ...force, id, '--name', 'app.conf'], code.notFound, /under the name "app\.conf"/);
-      await node.fails(['rm', ...force, id, '--name', ''], code.usage, /name/);
-    }
+    assert.deepEqual((await holdsOf(old)).map(({ release }) => release), ["firn rm -- '-a b'", 'firn rm app.conf.bak']);
+    await node.succeed(['rm', '--', '-a b']);
+    await node.succeed(['prune']);
     assert.deepEqual([await read('app.conf'), await read('app.conf.bak')], ['new', 'old']);
   });
 
-  await t.test('force is advised only against tags, and spares a value', { skip: lacking('sqlite3') }, async () => {
+  await t.test('the command says that a blob outlasts its file', async () => {
+    const { hash } = await node.api('PUT', '/blobs?name=upload', { body: 'kept by its hash' });
+    const command = `firn rm ${hash.slice(0, 10)}`;
+    assert.match((await node.succeed(['rm', 'upload'])).err, new RegExp(`as a blob.*${command}`));
+    await node.fails(['rm', 'upload'], code.notFound, new RegExp(`still has a blob.*${command}`));
+    await node.succeed(command.split(' ').slice(1));
+    assert.equal((await node.call('GET', `/api/v1/blobs/${hash}/status`)).status, 404);
+  });
+
+  await t.test('force is advised only against tags, and a name spares a value', async () => {
     const hash = await add('motd', 'hello');
-    await node.succeed(['tag', 'mine', hash]);
-    assert.match(await refusalOf('motd'), /a tag, mine\. `firn rm --force` removes the file together with its tags\./);
+    await node.succeed(['tag', 'mine', 'motd']);
+    assert.match(await refusalOf(hash), /a tag, mine\. `firn rm --force` removes the file together with its tags\./);
     await node.succeed(['docs', 'set', 'team', 'greeting', 'hello']);
-    for (const what of ['motd', 'mine', hash]) assert.match(await refusalOf(what), /^(?![^]*force).*the hold "document" for team/);
+    assert.match(await refusalOf(hash), /^(?![^]*force).*the hold "document" for team/);
     assert.doesNotMatch(JSON.stringify((await node.call('DELETE', `/api/v1/blobs/${hash}`)).body), /force/);
-    assert.match((await node.succeed(['rm', '--force', 'motd'])).err, /The content is still needed/);
+    await node.succeed(['rm', '--force', 'motd', 'mine']);
+    await node.succeed(['prune']);
     assert.equal(await kindsOf(hash), 'document');
     assert.equal((await node.succeed(['docs', 'get', 'team', 'greeting'])).out, 'hello');
-    await node.succeed(['docs', 'rm', 'team', 'greeting']);
-    await untilDeleted(node, [hash]);
   });
 
-  await t.test('the refusal of one name does not advise removing a folder', async () => {
-    const hash = await add('report', 'also in a folder');
-    await addFolder('add', 'project', 'also in a folder');
-    assert.match(await refusalOf(hash, '--name', 'report'), /a folder that contains it .* for project\. `firn ls --why/);
-  });
-
-  await t.test('a name does not take a replica or a base with it', { skip: lacking('sqlite3') }, async () => {
+  await t.test('a name does not take a replica or a base with it', async () => {
     const [image, base] = [await node.addImage('listed:1'), await addBase('removed', { isMoved: false })];
     await add('listed.raw', image.bytes);
     await add('base.raw', base.bytes);
-    for (const name of ['listed.raw', 'base.raw']) assert.doesNotMatch(await refusalOf(name), /force/);
-    assert.match(await refusalOf('--force', 'listed.raw'), /no other node has confirmed/);
-    // The node would soon restore a deleted tag, but with a new time.
-    const tagsOfBase = () => sql(node, 'SELECT value FROM meta WHERE name = ?', `tagged:image-lease:${base.hash}`);
-    await until('the base has its tag', async () => (await tagsOfBase()).length === 1);
-    const tags = await tagsOfBase();
-    await node.succeed(['rm', '--force', 'base.raw']);
-    assert.deepEqual(await tagsOfBase(), tags);
-    assert.equal(await kindsOf(base.hash), 'overlay,base');
+    for (const { hash } of [image, base]) assert.doesNotMatch(await refusalOf(hash), /force/);
+    await node.succeed(['rm', '--force', 'listed.raw', 'base.raw']);
+    await node.succeed(['prune']);
+    assert.deepEqual([await kindsOf(image.hash), await kindsOf(base.hash)], ['image', 'overlay,base']);
   });
 
   await t.test('the base of a moved overlay outlasts an identical file and folder', { skip: lacking('sqlite3') }, async () => {
@@ -103,15 +93,14 @@ test('removing one reference', async (t) => {
     const other = await node.api('PUT', '/blobs?keep=cache', { body: 'only in the folder' });
     await addFolder('add', 'disks', bytes, 'only in the folder');
     await node.succeed(['rm', 'disks']);
+    await node.succeed(['prune']);
     await untilDeleted(node, [other.hash]);
     await until('only the doubt remains', async () => await kindsOf(hash) === 'doubt');
 
-    await node.addBytes(bytes, { tag: 'disk' });
-    assert.match(await refusalOf('disk'), /^(?![^]*force).*the hold "doubt"/);
-    assert.equal((await holdsOf(hash)).find(({ kind }) => kind === 'file').release, null);
     await add('disk.raw', bytes);
-    assert.match(await refusalOf('disk.raw'), /--force/);
-    await node.succeed(['rm', '--force', 'disk.raw']);
+    await node.succeed(['tag', 'disk', 'disk.raw']);
+    assert.match(await refusalOf(hash), /^(?![^]*force).*the hold "doubt"/);
+    await node.succeed(['rm', '--force', 'disk.raw', 'disk']);
     await node.succeed(['prune']);
     assert.equal(await kindsOf(hash), 'doubt');
   });
@@ -122,7 +111,8 @@ test('removing one reference', async (t) => {
     for (const name of ['copy1', 'copy2']) await add(name, secret);
     await addFolder('send', 'unrelated', 'other content');
     assert.doesNotMatch((await node.succeed(['rm', 'copy1'])).err, /ticket/);
-    await node.succeed(['ticket', 'secret']);
+    await add('shared', secret);
+    await node.succeed(['ticket', 'shared']);
     assert.match((await node.succeed(['rm', 'secret'])).err, new RegExp(`ticket.*\n {2}firn shares --revoke ${hash.slice(0, 12)}`));
 
     await addFolder('send', 'outbox', secret, 'a letter');
@@ -139,12 +129,12 @@ test('removing one reference', async (t) => {
     const remove = async (...words) => (await node.succeed(['rm', ...words])).err;
     for (const name of ['key1', 'key2', 'key3', 'key4', 'key5', 'key6']) await add(name, 'a private key');
     assert.equal(await remove('-q', '--force', 'key1'), '');
-    await node.succeed(['ticket', 'key2']);
+    await node.succeed(['ticket', 'key6']);
     assert.equal(await remove('-q', 'key2'), '');
     assert.match(await remove('--json', '--force', 'key3'), /warning: A ticket still delivers the content of key3/);
     await node.succeed((await remove('-q', '--force', 'key4')).match(/shares --revoke \w+/)[0].split(' '));
     await node.succeed(['access', 'anyone']);
     assert.match(await remove('-q', '--force', 'key5'), /warning: .* open node, so any ticket still delivers it/);
-    assert.equal(await remove('-q', '--force', 'key6'), '');
+    assert.equal(await remove('-q', 'key6'), '');
   });
 });

@@ -76,7 +76,7 @@ test('a file is resolved by tag, name or hash prefix', async (t) => {
   for (const [name, text] of [['a.txt', 'one'], ['b.txt', 'two']])
     writeFileSync(join(cwd, name), text);
   const a = (await node.cli(['add', '-q', 'a.txt'], { cwd })).out.trim();
-  const b = (await node.cli(['add', '-q', 'b.txt'], { cwd })).out.trim();
+  await node.succeed(['add', 'b.txt'], { cwd });
 
   await t.test('in every command', async () => {
     for (const name of ['a.txt', a.slice(0, 8), a]) {
@@ -84,9 +84,6 @@ test('a file is resolved by tag, name or hash prefix', async (t) => {
       assert.match((await node.cli(['ticket', name], { cwd })).out, /^blob/, name);
       assert.equal((await node.cli(['providers', name], { cwd })).code, code.notFound, name);
     }
-    await node.cli(['tag', 'b.txt', 'a.txt'], { cwd });
-    assert.equal((await node.cli(['verify', 'b.txt'], { cwd })).out, `${a}  ok\n`, 'a tag comes before a name');
-    await node.cli(['untag', 'b.txt'], { cwd });
   });
 
   await t.test('a folder is one by its hash, too', async () => {
@@ -106,29 +103,29 @@ test('a file is resolved by tag, name or hash prefix', async (t) => {
   });
 
   await t.test('when it means several things they are listed and nothing is done', async () => {
-    writeFileSync(join(cwd, 'a.txt'), 'another');
-    const other = (await node.cli(['add', '-q', 'a.txt'], { cwd })).out.trim();
-    const got = await node.fails(['rm', 'b.txt', 'a.txt'], code.usage,
-      new RegExp(`^${a.slice(0, 12)} .* a\\.txt$`, 'm'), { cwd });
-    assert.match(got.err, new RegExp(`^${other.slice(0, 12)} .* a\\.txt$`, 'm'));
-    assert.equal((await node.cli(['verify', b], { cwd })).code, code.ok, 'b.txt is still there');
+    const download = async (body) => (await node.api('PUT', '/blobs?keep=cache&name=twice', { body })).hash;
+    const hashes = [await download('first'), await download('second')];
+    const got = await node.fails(['rm', 'b.txt', 'twice'], code.usage, /choose one/, { cwd });
+    for (const hash of hashes) assert.match(got.err, new RegExp(`^${hash.slice(0, 12)} .* twice$`, 'm'));
+    assert.equal((await node.cli(['verify', 'b.txt'], { cwd })).code, code.ok, 'b.txt is still there');
   });
 
-  await t.test('a file that was added and sent is one file for get', async () => {
+  await t.test('a file that was added and sent is one file', async () => {
     writeFileSync(join(cwd, 'c.txt'), 'three');
     await node.cli(['add', 'c.txt'], { cwd });
     await node.cli(['send', 'c.txt'], { cwd });
     unlinkSync(join(cwd, 'c.txt'));
     await node.succeed(['get', 'c.txt'], { cwd });
     assert.equal(readFileSync(join(cwd, 'c.txt'), 'utf8'), 'three');
-    assert.equal((await node.cli(['rm', 'c.txt'], { cwd })).code, code.usage, 'but not for rm');
+    await node.succeed(['rm', 'c.txt']);
+    assert.equal((await node.cli(['get', 'c.txt', '-o', '-'])).code, code.notFound);
   });
 
   await t.test('what is not there is told, the rest is done', async () => {
     const got = await node.cli(['rm', 'none', 'b.txt'], { cwd });
     assert.equal(got.code, code.notFound);
-    assert.match(got.err, /^firn: rm none: No file or folder "none" on this node\. See `firn ls`, or `firn images ls` for images\.$/m);
-    assert.equal((await node.cli(['verify', b], { cwd })).code, code.notFound);
+    assert.match(got.err, /^firn: rm none: No file or folder "none"\. See `firn ls`, or `firn images ls` for images\.$/m);
+    assert.equal((await node.cli(['verify', 'b.txt'], { cwd })).code, code.notFound);
   });
 });
 

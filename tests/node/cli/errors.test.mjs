@@ -372,6 +372,7 @@ test('an early refusal stops the upload', async (t) => {
   writeFileSync(file, Buffer.alloc(4 << 20));
   let received = 0;
   const fake = await fakeNode(t, {
+    'PUT /api/v1/files/big': { status: 204 },
     'PUT /api/v1/blobs': (request, response) => {
       request.on('data', (d) => { received += d.length; });
       fake.answer(response, problem(507, 'no_space', 'The disk is full.'));
@@ -385,7 +386,7 @@ test('some files fail, the others are added', async (t) => {
   const dir = tempDir(t);
   writeFileSync(join(dir, 'good'), 'x');
   const fake = await fakeNode(t, {
-    'PUT /api/v1/blobs': (request, response) => {
+    'PUT /api/v1/files/good': (request, response) => {
       request.resume();
       request.on('end', () => fake.answer(response,
         { status: 201, json: { hash, size: 1, created: true } }));
@@ -403,21 +404,21 @@ test('many files are sent at once, and reported in the order given', async (t) =
   const hashOf = (name) => Buffer.from(name).toString('hex').padEnd(64, '0');
   for (const name of good) writeFileSync(join(dir, name), name);
   const waiting = [];
-  const fake = await fakeNode(t, {
-    'PUT /api/v1/blobs': async (request, response) => {
-      const name = await text(request);
-      waiting.push(() => fake.answer(response,
-        { status: 201, json: { hash: hashOf(name), size: 1, created: true } }));
-      // A third of them waits, and the last one is answered first.
-      if (waiting.length === good.length / 3)
-        while (waiting.length > 0) waiting.pop()();
-    },
-  });
+  async function store(request, response) {
+    const name = await text(request);
+    waiting.push(() => fake.answer(response,
+      { status: 201, json: { hash: hashOf(name), size: 1, created: true } }));
+    // A third of them waits, and the last one is answered first.
+    if (waiting.length === good.length / 3)
+      while (waiting.length > 0) waiting.pop()();
+  }
+  const fake = await fakeNode(t, Object.fromEntries(good.map((name) => [`PUT /api/v1/files/${name}`, store])));
   const got = await fake.cli(['add', ...names], { cwd: dir });
   assert.equal(got.code, code.notFound);
   assert.equal(got.out,
     good.map((name) => `${hashOf(name)}  ${name}\n`).join(''));
   assert.equal(got.err, 'firn: add file50: No such file or directory\n');
+  assert.equal(fake.requests.length, good.length, 'a small file needs one request');
   await fake.close();
   const gone = await fake.cli(['add', ...good], { cwd: dir });
   assert.equal(gone.code, code.noNode);

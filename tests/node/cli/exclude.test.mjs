@@ -11,7 +11,7 @@ import { writeFiles } from '../lib/content.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const [a, b] = await startCluster(fileScope(), 2);
+const [a, b] = await startCluster(fileScope(), 2, { options: { args: ['--files.copies=1'] } });
 const SITE = { 'site/index': '', 'site/.env': '', 'site/up/photo': '', 'site/a.key': '', 'site/public.key': '' };
 const RULES = '# private\n/site/.env\r\n- /up/\n+ public.key\n*.key\n';
 const names = (cwd) => readdirSync(join(cwd, 'site'), { recursive: true }).sort();

@@ -71,7 +71,7 @@ test('a full disk on the first member', async (t) => {
 
   await t.test('a pipe is not repeated, and a deletion stays on the full member', async () => {
     assert.doesNotMatch((await job.fails(['add', '-'], code.failed, /space/, { input: randomBytes(2 * MIB) })).err, /instead/);
-    assert.doesNotMatch((await job.succeed(['rm', 'old'])).err, /instead/);
+    assert.doesNotMatch((await job.succeed(['rm', '--force', 'old'])).err, /instead/);
     disk.fill();
   });
 

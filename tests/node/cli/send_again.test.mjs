@@ -159,7 +159,7 @@ test('after kill -9 during an update, the name keeps its version and the same co
   const { cwd, cache, path, store, assertStored } = makeTree(t, node);
   const proxy = await startProxy(t, node);
   const env = { FIRN_URL: proxy.url, XDG_CACHE_HOME: join(cache, '../..') };
-  const named = async () => (await node.api('GET', '/resolve?what=tree&newest=true')).matches[0].hash;
+  const named = async () => (await node.api('GET', '/files/tree?format=entry')).hash;
   let { hash } = await store(['send'], env);
 
   for (const victim of ['client', 'node']) {

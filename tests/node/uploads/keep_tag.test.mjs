@@ -134,8 +134,8 @@ test('other holds on the same content', async (t) => {
     'a plain upload': (bytes) => put(node, '', bytes),
     'an upload with a tag': (bytes) => put(node, 'tag=other', bytes),
     'an upload with a tag and keep=cache': (bytes) => put(node, 'tag=other&keep=cache', bytes),
-    '`firn add`': (bytes) => node.succeed(['add', file(bytes, 'named')]),
-    'a folder': (bytes) => node.succeed(['add', file(bytes, 'folder/file')]),
+    '`firn add`': (bytes) => node.succeed(['add', file(bytes, randomBytes(4).toString('hex'))]),
+    'a folder': (bytes) => node.succeed(['add', file(bytes, `${randomBytes(4).toString('hex')}/file`)]),
     'a document': (bytes) => node.api('PUT', `/docs/notes/entries/${randomBytes(4).toString('hex')}`, { body: bytes }),
     'an image': (bytes) => node.api('PUT', `/images/disk/${randomBytes(4).toString('hex')}`, { body: bytes }),
   };
