@@ -21,6 +21,7 @@ struct folder_search {
     const char *hash;
     unsigned budget; /* entries left to read, so that an error stays quick */
     char folder[256];
+    char folder_hash[FILE_HASH_DIGITS + 1];
 };
 
 /* Returns ERR_EXISTS to end the walk at the file. */
@@ -42,6 +43,7 @@ static enum err hint_search_folder(const json_t *folder, void *arg)
 
     term_clean(name != NULL ? name : api_str(folder, "hash"), s->folder,
                sizeof s->folder);
+    term_clean(api_str(folder, "hash"), s->folder_hash, sizeof s->folder_hash);
     e = pages_walk_collection(s->c, api_str(folder, "hash"), match_entry, s,
                               NULL);
     return e == ERR_CONFLICT ? ERR_OK : e; /* skip an incomplete folder */
@@ -60,6 +62,7 @@ static void hint_enclosing_folder(struct cli *c, const char *hash,
     json_auto_t *file = thing_hint(c, &t);
     const json_t *folder = json_object_get(file, "part_of");
 
+    term_clean(api_str(folder, "hash"), s.folder_hash, sizeof s.folder_hash);
     if (json_is_object(folder))
         term_clean(
             api_str(folder, *api_str(folder, "name") != '\0' ? "name" : "hash"),
@@ -67,10 +70,12 @@ static void hint_enclosing_folder(struct cli *c, const char *hash,
     if (json_is_object(folder) ||
         pages_walk_all(c, "/api/v1/collections", hint_search_folder, &s,
                        NULL) == ERR_EXISTS)
-        err_set(em, "The %s is part of \"%s\". Remove that instead.",
+        err_set(em,
+                "The %s is part of \"%s\". Remove that instead.\n"
+                "Its name may mean another version, so use `firn rm %s`.",
                 strcmp(api_str(file, "kind"), "folder") == 0 ? "folder"
                                                              : "file",
-                s.folder);
+                s.folder, s.folder_hash);
 }
 
 /* `name` is NULL to delete the blob with all its names. */

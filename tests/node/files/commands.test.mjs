@@ -218,6 +218,14 @@ test('the commands that change files', async (t) => {
     await anna.succeed(['ticket', hash]);
     await anna.succeed(['rm', hash]);
     assert.deepEqual([await isStored(anna, hash), await sharesOf(anna)], [false, []]);
+
+    write({ leak: 'a sent secret' });
+    const sent = await send(anna, 'leak');
+    const content = (await entryOf(anna, 'leak')).hash;
+    await anna.succeed(['rm', 'leak']);
+    await anna.fails(['rm', content], code.failed, new RegExp(`firn rm ${sent.hash.slice(0, 12)}`));
+    await anna.succeed(['rm', sent.hash.slice(0, 12)]);
+    await until('the content is deleted', async () => !await isStored(anna, content));
     for (const query of ['file=a//b', 'files_b64=YQ', 'files_b64=!'])
       assert.equal((await anna.call('GET', `/api/v1/blobs/${hash}/ticket?${query}`)).status, 400);
   });
@@ -243,7 +251,7 @@ test('the commands that change files', async (t) => {
     await guest.stopAndRestart({ samePort: true });
     await guest.succeed(['prune']);
     assert.equal(await read(bob, ticket), 'first');
-    await bob.succeed(['prune']);
+    await bob.succeed(['rm', hash]);
     await guest.succeed(['access', 'members']);
     assert.deepEqual([await sharesOf(guest), await consumer.canFetch(guest, hash)], [[], false]);
     await guest.succeed(['rm', 'open']);

@@ -286,7 +286,7 @@ test('a refusal gives its reason, and changes nothing', async (t) => {
 });
 
 test('in a cluster, with logins', async (t) => {
-  const [atlas, birch] = await startNodes(t, ['atlas', 'birch'], { args: ['--files.copies=1'] });
+  const [atlas, birch] = await startNodes(t, ['atlas', 'birch']);
   await formCluster([atlas, birch]);
   await untilLinked(atlas, birch);
 
