@@ -49,9 +49,11 @@ describe('a member is retired', { concurrency: 3 }, () => {
     write(dir, 'new/site/index', 'new');
     write(dir, 'new/site/empty', '');
     await b.succeed(['add', write(dir, 'old/notes', 'from b')]);
-    await a.succeed(['add', write(dir, 'new/notes', 'from a')]);
+    await a.succeed(['add', '--force', write(dir, 'new/notes', 'from a')]);
     await a.succeed(['send', join(dir, 'old/site')]);
-    await b.succeed(['send', join(dir, 'new/site')]);
+    await b.succeed(['send', '--force', join(dir, 'new/site')]);
+    const memo = await b.api('PUT', '/blobs?name=memo', { body: 'only a blob' });
+    await a.api('DELETE', '/files/memo');
     await a.succeed(['get', '--keep', await b.quiet('send', write(dir, 'delivered', 'a has it'))]);
     await b.addBytes(Buffer.from('accounts'), { tag: 'ledger' });
     await a.succeed(['docs', 'policy', 'metadata', 'nothing']);
@@ -66,11 +68,11 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await consumer.stop();
     await b.succeed(['images', 'rm', '--force', 'pinned:1', 'base:1']);
 
-    const before = await untilLosses(a, b, ['base base:1 copying', 'document metadata copying', 'file notes copying',
-      'folder site copying', 'pin pinned:1 copying', 'tag ledger copying']);
-    assert.deepEqual([before.safe, before.inventory, before.loss_count], [false, 'complete', 6]);
+    const before = await untilLosses(a, b, ['base base:1 copying', 'document metadata copying', 'file memo copying',
+      'pin pinned:1 copying', 'tag ledger copying']);
+    assert.deepEqual([before.safe, before.inventory, before.loss_count], [false, 'complete', 5]);
     assert.deepEqual(summary(await drainOf(b, b)), summary(before));
-    assert.match(await a.output(['cluster', 'drain', 'b', '--status']), /6 items .*\n[^]*\n {2}folder site \(/);
+    assert.match(await a.output(['cluster', 'drain', 'b', '--status']), /5 items .*\n[^]*\n {2}file memo \(/);
     const member = `/api/v1/cluster/members/${b.id}`;
     for (const [node, method, path] of [[a, 'DELETE', member], [a, 'DELETE', `${member}?drained=true&force=true`],
       [a, 'POST', `${member}/demote`], [b, 'DELETE', member], [b, 'DELETE', '/api/v1/cluster']]) {
@@ -79,7 +81,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     }
     for (const [node, ...args] of [[a, 'remove', 'b'], [a, 'demote', 'b'], [b, 'leave']])
       await node.fails(['cluster', ...args, '-q'], code.failed,
-        /tag ledger[^]*would lose 6 items\.\n *`firn cluster drain b` copies .* add --yes\.\n$/);
+        /tag ledger[^]*would lose 5 items\.\n *`firn cluster drain b` copies .* add --yes\.\n$/);
 
     const removal = JSON.parse(await a.output(['cluster', 'remove', '--drain', 'b', '--json']));
     assert.deepEqual([removal.loss.safe, removal.loss.losses], [true, []]);
@@ -88,6 +90,8 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await a.succeed(['get', 'site', '-o', join(dir, 'copy')]);
     assert.equal(readFileSync(join(dir, 'copy/site/index'), 'utf8'), 'new');
     assert.equal(await a.output(['get', 'notes', '-o', '-']), 'from a');
+    assert.equal(String(await a.getBytes(memo.hash)), 'only a blob');
+    assert.equal((await a.call('GET', '/api/v1/files/memo')).status, 404, 'a handover writes no file');
     assert.equal(await a.output(['get', 'ledger', '-o', '-']), 'accounts');
     assert.deepEqual(await a.api('GET', '/docs/metadata/entries/large'), value);
     assert.deepEqual(await holdsOf(a, 'pinned:1'), [['pin', 'pinned:1', 'firn images unpin pinned:1']]);
@@ -115,40 +119,17 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal(await a.output(['get', 'nightly.from-b', '-o', '-']), `nightly of ${b.id}`);
   });
 
-  test('the successor does not become the owner of a name, and tagged content stays tagged', async (t) => {
-    const dir = tempDir(t);
-    const [a, b, c] = await startCluster(t, { a: [], b: [], c: [] });
-    const add = (node, path, text, ...args) => {
-      write(dir, path, text);
-      return node.succeed(['add', ...args, join(dir, path.split('/')[0])]);
-    };
-    const backup = async (node, ...args) => {
-      const out = tempDir(t);
-      await node.succeed(['get', ...args, 'backup', '-o', out]);
-      return readFileSync(join(out, 'backup/data'), 'utf8');
-    };
-    for (const [name, node] of Object.entries({ a, b, c })) {
-      await add(node, 'backup/data', name, '--tag', 'nightly');
-      await add(node, 'same', 'everywhere');
-    }
-    for (const [name, node] of Object.entries({ c, b, a })) await add(node, 'db.sql', `db ${name}`, '--tag', 'db');
-    await a.succeed(['cluster', 'remove', '--drain', 'c']);
-    await c.stop();
+  test('a handover changes no file, and tagged content stays tagged', async (t) => {
+    const [a, b] = await startCluster(t, { a: [], b: [] });
+    for (const [name, node] of Object.entries({ b, a })) await node.addBytes(Buffer.from(`db ${name}`), { tag: 'db' });
+    const { items } = await a.api('GET', '/files');
+    await a.succeed(['cluster', 'remove', '--drain', 'b']);
+    await b.stop();
 
-    for (const node of [a, b]) {
-      assert.equal(await backup(node), 'c');
-      for (const owner of 'ab') {
-        assert.equal(await backup(node, '--owner', owner), owner);
-        assert.equal(await node.output(['get', '--owner', owner, 'same', '-o', '-']), 'everywhere');
-      }
-    }
-    for (const [name, node] of Object.entries({ a, b })) {
-      await add(node, 'backup/data', 'c');
-      assert.equal(await backup(node, '--owner', name), 'c');
-      await node.succeed(['prune', '--untagged']);
-    }
-    assert.equal(await a.output(['get', 'db.from-c', '-o', '-']), 'db c');
-    assert.equal(await b.output(['get', 'db', '-o', '-']), 'db a');
+    assert.deepEqual((await a.api('GET', '/files')).items, items);
+    await a.succeed(['prune', '--untagged']);
+    assert.equal(await a.output(['get', 'db.from-b', '-o', '-']), 'db b');
+    assert.equal(await a.output(['get', 'db', '-o', '-']), 'db a');
   });
 
   test('a base that two members keep is lost with neither', { skip: lacking('sqlite3') }, async (t) => {
@@ -181,7 +162,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.addBytes(randomBytes(3 << 20), { tag: 'large' });
     await b.succeed(['docs', 'new', 'private']);
     await b.succeed(['docs', 'set', 'private', 'key', 'value']);
-    write(dir, 'album/kept', 'kept');
+    write(dir, 'album/kept', randomBytes(3 << 20));
     write(dir, 'album/removed', 'removed');
     await b.succeed(['add', join(dir, 'album')]);
     await b.succeed(['rm', '--force', (await b.addBytes(Buffer.from('removed'))).hash]);
@@ -202,7 +183,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.freeze(false);
     const { loss } = await b.api('DELETE', '/cluster?report=true&stay_closed=true&force=true');
     assert.deepEqual(summary(loss).map((line) => line.replace(/-\w+/, '')), ['document metadata not_shared',
-      'document private not_shared', 'folder album damaged', 'image precious:1 damaged', 'tag large no_space']);
+      'document private not_shared', 'file large no_space', 'folder album damaged', 'image precious:1 damaged', 'tag large no_space']);
 
     const reader = await a.newToken('reader', 'images:read');
     await setPassword(a);
