@@ -1135,15 +1135,16 @@ static const char *choose_output(const struct cli *c, const struct opts *o,
 static bool wants_files(const struct cli *c, const struct opts *o,
                         const struct get_source *src)
 {
+    const char *to = opts_value(o, "output");
+
     if (opts_has(o, "detach"))
         return false;
     if (opts_has(o, "keep"))
-        return is_image_to_device(src, opts_value(o, "output"));
-    if (opts_has(o, "output"))
-        return src->is_image ||
-               ((src->has_label || src->is_file) &&
-                get_is_folder(opts_value(o, "output"))) ||
-               has_files(o, src);
+        return is_image_to_device(src, to);
+    if (to != NULL)
+        return src->is_image || has_files(o, src) ||
+               ((src->has_label || src->is_file) && get_is_folder(to)) ||
+               (src->is_file && resolve_name_len(to) < strlen(to));
     if (src->is_named || src->has_label ||
         (src->is_collection && src->ticket != NULL))
         return true;
