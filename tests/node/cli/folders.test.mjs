@@ -159,8 +159,8 @@ test('modification times and file names are preserved', async (t) => {
 
   await t.test('add --times keeps that of a single file, also with -o', async (tt) => {
     const to = tempDir(tt);
-    const hash = await a.output(['add', '-q', '--times', 'photos/2.jpg'], { cwd: from });
-    await b.succeed(['get', await a.output(['ticket', hash], { cwd: from }), '-o', 'other.jpg'], { cwd: to });
+    await a.succeed(['add', '--times', 'photos/2.jpg'], { cwd: from });
+    await a.succeed(['get', '2.jpg', '-o', 'other.jpg'], { cwd: to });
     assert.equal(timeOf(to, 'other.jpg'), timeOf(from, 'photos/2.jpg'));
   });
 

@@ -16,7 +16,7 @@ import { fileScope, scoped, tempDir } from '../lib/scope.mjs';
 
 const MiB = 1 << 20;
 const scope = fileScope();
-const [a, b] = await startCluster(scope, 2);
+const [a, b] = await startCluster(scope, 2, { options: { args: ['--files.copies=1'] } });
 
 /** Each path below `dir`, with its kind, mode, and time and content or target. */
 function describe(dir, prefix = '', found = new Map()) {

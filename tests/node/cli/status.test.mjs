@@ -67,12 +67,13 @@ test('status counts the queue without listing it', async (t) => {
   assert.deepEqual(filters, ['running']);
 });
 
-test('prune deletes cached files, and with --untagged also untagged files', async (t) => {
+test('prune deletes cached files, and with --untagged also blobs without a file or tag', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
-  writeFileSync(join(cwd, 'kept'), 'kept');
+  writeFileSync(join(cwd, 'file'), 'a file');
   writeFileSync(join(cwd, 'base'), 'base');
-  await node.cli(['add', 'kept'], { cwd });
+  await node.cli(['add', 'file'], { cwd });
+  const blob = await node.addBytes(Buffer.from('a blob'));
   await node.cli(['add', 'base', '--tag', 'base'], { cwd });
   const { hash } = await node.api('POST', '/blobs?keep=cache', { body: Buffer.alloc(50_000) });
 
@@ -80,9 +81,9 @@ test('prune deletes cached files, and with --untagged also untagged files', asyn
   assert.deepEqual([dry.code, dry.out], [code.ok, `${hash}\n`], dry.err);
   assert.match(dry.err, /^1 file, 48\.8 KiB would be deleted$/m);
   assert.match((await node.cli(['prune'], { cwd })).err, /^1 file, 48\.8 KiB deleted$/m);
-  assert.equal((await node.blobs()).items.length, 2);
-  assert.match((await node.cli(['prune', '--untagged'], { cwd })).out, /^[0-9a-f]{64} {2}kept\n$/);
-  assert.deepEqual((await node.blobs()).items.map((x) => x.names), [['base']]);
+  assert.equal((await node.blobs()).items.length, 3);
+  assert.equal((await node.cli(['prune', '--untagged'], { cwd })).out, `${blob.hash}\n`);
+  assert.deepEqual((await node.blobs()).items.map((x) => x.size).sort(), ['base'.length, 'a file'.length]);
 });
 
 test('prune does not count the replaced values of a document as files', async (t) => {
@@ -120,7 +121,7 @@ test('an unknown command gets a suggestion', async () => {
 
 test('the error for a full disk says what to do', async (t) => {
   const fake = await fakeNode(t, {
-    'PUT /api/v1/blobs': problem(507, 'no_space', 'no room for 5 GB', 'Delete something.'),
+    'PUT /api/v1/files/big': problem(507, 'no_space', 'no room for 5 GB', 'Delete something.'),
   });
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'big'), 'x'.repeat(100_000));

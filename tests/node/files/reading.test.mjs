@@ -249,7 +249,7 @@ test('events name each write and deletion', async (t) => {
   assert.match(out, /file +news\/today +5 B +by atlas\n.*file +news\/today +deleted +by atlas\n/);
 });
 
-// This test stops two members, so it comes last.
+// This test stops the members, so it comes last.
 test('get writes no older version while the current one is unreachable', async (t) => {
   const cwd = tempDir(t);
   await put(atlas, 'app.conf', 'version 1');
@@ -269,4 +269,8 @@ test('get writes no older version while the current one is unreachable', async (
   assert.match(await atlas.output(['ls', '--local']), /\toffline\.txt$/m);
   await atlas.succeed(['verify', 'offline.txt']);
   assert.ok((await atlas.succeed(['get', 'offline:1', '-o', '-'])).bytes.equals(image.bytes));
+
+  await atlas.stop();
+  await hazel.fails(['get', 'owned', '-o', '-'], code.failed, /--local/);
+  assert.equal(await hazel.output(['get', '--local', 'owned', '-o', '-']), 'by atlas');
 });
