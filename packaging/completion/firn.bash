@@ -21,18 +21,18 @@ _firn()
         esac
     done
     case $cmd in
-        send) kind=files; options=" --to --tag --exclude --exclude-from --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
-        get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --max-delete --exclude --exclude-from --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
-        add) kind=files; options=" --tag --exclude --exclude-from --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
-        ls) kind=things; options=" --state --tag --long --why --url --node --json --quiet --verbose --help " ;;
-        rm) kind=things; options=" --force --name --url --node --json --quiet --verbose --help " ;;
+        send) kind=files; options=" --to --tag --force --wait --exclude --exclude-from --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
+        get) kind=sources; options=" --output --peer --owner --local --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --max-delete --exclude --exclude-from --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
+        add) kind=files; options=" --name --force --wait --tag --exclude --exclude-from --skip-unreadable --times --mode --hash --mtime --file-name --folder --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
+        rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
+        ls) kind=things; options=" --long --former --local --here --state --tag --why --url --node --json --quiet --verbose --help " ;;
+        verify) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
+        providers) kind=things; options=" --timeout --owner --url --node --json --quiet --verbose --help " ;;
+        prune) kind=nothing; options=" --dry-run --untagged --superseded --fold --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         tags) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         untag) kind=tags; options=" --url --node --json --quiet --verbose --help " ;;
         ticket) kind=things; options=" --named --endpoint --sequence --url --node --json --quiet --verbose --help " ;;
-        verify) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
-        providers) kind=things; options=" --timeout --owner --url --node --json --quiet --verbose --help " ;;
-        prune) kind=nothing; options=" --dry-run --untagged --superseded --fold --url --node --json --quiet --verbose --help " ;;
         shares) kind=nothing; options=" --revoke --url --node --json --quiet --verbose --help " ;;
         uploads) kind=uploads-commands; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -177,9 +177,14 @@ _firn()
         get:--max-delete) kind=nothing ;;
         get:--exclude) kind=files ;;
         get:--exclude-from) kind=files ;;
+        add:--name) kind=nothing ;;
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
         add:--exclude-from) kind=files ;;
+        add:--mode) kind=nothing ;;
+        add:--hash) kind=nothing ;;
+        add:--mtime) kind=nothing ;;
+        add:--file-name) kind=nothing ;;
         add:--checksum) kind=files ;;
         add:--keyring) kind=files ;;
         add:--header) kind=nothing ;;
@@ -190,7 +195,6 @@ _firn()
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         ls:--why) kind=things ;;
-        rm:--name) kind=nothing ;;
         providers:--timeout) kind=nothing ;;
         providers:--owner) kind=nodes ;;
         shares:--revoke) kind=things ;;
@@ -376,7 +380,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish follow config cluster access dashboard remote login logout use passwd user token publisher node version nodes doctor diag logs events audit backup restore demo help completion'
+        commands) line='send get add rm ls verify providers prune tag tags untag ticket shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish follow config cluster access dashboard remote login logout use passwd user token publisher node version nodes doctor diag logs events audit backup restore demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;
