@@ -19,6 +19,7 @@ import { until } from './lib/wait.mjs';
 
 /** This version removes these names on purpose. The changelog or the upgrade guide must name each of them. */
 const REMOVED = {
+  options: ['--name'], // of firn rm
   settings: ['cluster.max_feature_level'],
   // Problem codes and other values of responses, which can no longer occur.
   values: ['cluster_level', 'doc_removes_keys', 'old_version', 'older_nodes', 'peer', 'too_old', 'too_old_for_stages'],
@@ -87,7 +88,8 @@ test('requests and responses', () => {
   assert.deepEqual(new Set(changed), new Set(CHANGED));
 });
 
-test('commands and options', () => none(commandProblems(was().commands, today.commands)));
+test('commands and options', () =>
+  assert.deepEqual(commandProblems(was().commands, today.commands), REMOVED.options.map((name) => `firn rm ${name} is gone`)));
 
 test('output and exit codes', () => none(outputProblems(was().outputs, today.outputs)));
 

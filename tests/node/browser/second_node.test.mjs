@@ -102,9 +102,9 @@ test('the second node', { skip: missing }, async (t) => {
       await shows('main', text);
       assert.doesNotMatch(await page.locator('main').innerText(), INTERNAL);
     }
-    assert.match((await host.terminal(['ls'])).screen, /\(rollout of web:stable\)/);
-    assert.doesNotMatch((await birch.terminal(['ls'])).screen, INTERNAL);
-    assert.match(await host.output(['ls']), /image-rollout:web:stable:current/, 'scripts still get the tag');
+    assert.match((await host.terminal(['ls', '--here'])).screen, /\(rollout of web:stable\)/);
+    assert.doesNotMatch((await birch.terminal(['ls', '--here'])).screen, INTERNAL);
+    assert.match(await host.output(['ls', '--here']), /image-rollout:web:stable:current/, 'scripts still get the tag');
   });
 
   await t.test('a new tab shows earlier events', async () => {
