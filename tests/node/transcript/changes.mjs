@@ -1,6 +1,7 @@
 // The intended differences from the previous release, as the test prints them.
 
 const CHECK_CONFIG = 'env -i $(command -v firnd) --check-config';
+const CURL = 'curl -fsSk --oauth2-bearer ${FIRN_TOKEN:-$METRICS_TOKEN} $FIRN_URL';
 const IMPORT = 'firn docs import texts >&2 && firn docs get texts size && firn docs rm texts size';
 const PASSWD = 'echo only for this test | firn passwd';
 
@@ -110,6 +111,43 @@ export const CHANGES = [
       "oak: firn status | sed -E 's/[0-9.]+ ([KMGTP]i)?B/SIZE/g'": [
         'out.3.0: "cluster    none: any node on the local network shares the documents (`firn cluster new` creates a cluster)"' +
         ' -> "cluster    none (`firn cluster new` creates a cluster)"'],
+    },
+  },
+  {
+    reason: 'The list of files is that of the cluster, and has one item for each name.',
+    upgrade: 'Pass --here or here=true for the list of what one node stores.',
+    steps: {
+      'laptop: firn ls -q | wc -l': ['out.0.0: "3" -> "4"'],
+      [`laptop: ${CURL}/api/v1/files | grep -c held_bytes`]: ['exit: 0 -> 1'],
+    },
+  },
+  {
+    reason: 'The content of a deleted or replaced file becomes cache, so that it can be restored for a week.',
+    upgrade: 'Run `firn prune`, or delete the content by its hash, to free its space at once.',
+    steps: { 'laptop: HEAD /blobs/$NUMBERS': ['status: 404 -> 200'] },
+  },
+  {
+    reason: 'The name of a file belongs to the list of files, and not to its blob.',
+    upgrade: 'Subscribe to the event `file` for the names of changed and deleted files.',
+    steps: {
+      'laptop: GET /events?types=blob_added,blob_removed,tag':
+        ['events loses {"event":"blob_removed","hash":"$NUMBERS","file_name":"numbers.txt"}'],
+    },
+  },
+  {
+    reason: 'A deleted file must not remain downloadable, so the deletion of any of its names revokes a share.',
+    upgrade: 'Run `firn ticket` again if the content should stay shared under another name.',
+    steps: {
+      'cedar: GET /shares?content=$PHOTO':
+        ['body.items loses {"id":"$PHOTO","kind":"file","name":"photo.bak","size":6,"created":"$TIME","expires":"$TIME","downloads":0}'],
+    },
+  },
+  {
+    reason: 'A name has one version, so `firn rm --name` no longer exists.',
+    upgrade: 'Remove a file by its name, and a former version or a download by its hash.',
+    steps: {
+      'ivy: firn ls --why draft': ['out.1.2: "firn rm ed022e30cd --name draft.bak" -> "firn rm ed022e30cd"'],
+      'cedar: echo second >plan.txt; firn add plan.txt && firn rm $PLAN --name plan.txt': ['exit: 0 -> 2'],
     },
   },
 ];

@@ -1,6 +1,6 @@
 // The deployment (lib/deployment.mjs) of one version. Results have names instead of ids, addresses and times.
 
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -66,7 +66,9 @@ export class Installation {
     const dir = join(this.#top, `${name}.data`);
     for (const path of [dir, join(this.#top, name)]) mkdirSync(path, 0o700);
     writeFileSync(join(dir, 'key'), `${digest(name)}\n`, { mode: 0o600 });
-    const node = await this.#site.startNode(name, { dir, args });
+    // This upgrade step keeps background copies from racing with the script's transfers.
+    const hasCopies = execFileSync(this.#programs.firnd, ['--help-settings']).includes('files.copies');
+    const node = await this.#site.startNode(name, { dir, args: hasCopies ? [...args, '--files.copies=1'] : args });
     this.nodes[name] = node;
     Object.assign(this.variables, {
       [name]: node.id, [`${name}_ip`]: node.ns.address, [`${name}_run`]: dirname(node.socket),

@@ -22,6 +22,9 @@ const MACHINE_CHECKS = 'time|disk|tasks'; // of `firn doctor`; they depend on th
 const DOCTOR = 'firn doctor >report; code=$?; grep -q ^fail report; echo $((code + $?)); ' +
   `cut -c 1-17 report | grep -Ev '^ | (${MACHINE_CHECKS}|nat|peers) ' | sort -u`;
 const ROLLOUT_TEXTS = ['summary', 'message', 'cause', 'reason'];
+// These list what one node stores, with the upgrade step if the version needs it.
+const LS_HERE = 'firn ls $(firn ls --help | grep -om 1 -e --here)';
+const PATH_HERE = 'firn ls --help | grep -e --here >&2 && echo "/files?here=true" || echo "/files?limit=100"';
 const converges = true;
 
 const all = (items, action) => Promise.all(items.map(action));
@@ -104,10 +107,13 @@ async function files({ laptop, birch, hazel, ivy, oak }) {
   await laptop.run('firn add -q numbers.txt', { save: 'NUMBERS' });
   await laptop.run('firn add --json motd.txt');
   await laptop.request('PUT /blobs?tag=note', { body: 'a note' });
-  await laptop.run('firn ls -l');
+  await laptop.run('firn ls -q | wc -l');
+  await laptop.run(`${LS_HERE} -l`);
   await laptop.run('firn tags');
   await laptop.run('firn verify nightly');
-  await laptop.request('GET /files');
+  await laptop.run(`${CURL}/api/v1/files | grep -c held_bytes`);
+  await laptop.run(PATH_HERE, { save: 'FILES_HERE' });
+  await laptop.request('GET $FILES_HERE');
   await laptop.request('GET /blobs/$NUMBERS/status');
   await laptop.request('GET /blobs/$NUMBERS', { headers: { range: 'bytes=10-19' } });
   await laptop.request('GET /tags/note/content');
@@ -135,6 +141,8 @@ async function files({ laptop, birch, hazel, ivy, oak }) {
   await laptop.run('firn shares --revoke motd.txt');
   await laptop.request('DELETE /blobs/$NUMBERS', { expect: 409 });
   await laptop.run('firn untag nightly && firn rm numbers.txt');
+  await laptop.request('HEAD /blobs/$NUMBERS', { expect: 404 });
+  await laptop.prepare('firn prune');
   await laptop.request('GET /blobs/$NUMBERS', { expect: 404 });
   await ivy.run('echo draft | tee draft.txt >draft.bak; firn add -q --tag draft draft.txt', { save: 'DRAFT' });
   await ivy.run('firn add draft.bak && firn rm draft.txt', { expect: code.failed });
@@ -160,14 +168,15 @@ async function tags({ cedar }) {
     await cedar.request(`GET /tags/${tag}/content`);
   }
   await cedar.request('POST /blobs', { body: 'without a name' });
-  await cedar.request('GET /files', { unordered: ['items'] });
-  await cedar.run('firn ls -l', { unordered: ['out'] });
+  await cedar.request('GET $FILES_HERE', { unordered: ['items'] });
+  await cedar.run(`${LS_HERE} -l`, { unordered: ['out'] });
 }
 
 /** A removal by name ends only that name. @param {Hosts} hosts */
 async function names({ cedar }) {
   await cedar.run('echo first >plan.txt; firn add -q plan.txt', { save: 'PLAN' });
-  await cedar.run('echo second >plan.txt; firn add plan.txt && firn rm $PLAN --name plan.txt && firn get plan.txt -o -');
+  await cedar.run('echo second >plan.txt; firn add plan.txt && firn rm $PLAN --name plan.txt');
+  await cedar.run('firn rm $PLAN >&2; firn get plan.txt -o -');
   await cedar.request('GET /blobs/$PLAN/status', { expect: 404 });
   await cedar.run('echo same | tee copy{1..66} >&2; firn add -q copy{1..66} | uniq && firn get copy1 -o -');
 
@@ -176,7 +185,7 @@ async function names({ cedar }) {
   // cron mails whatever a job prints, also on standard error.
   await cedar.run('firn rm -q photo.jpg plan.txt 2>&1');
   await cedar.request('GET /shares?content=$PHOTO');
-  await cedar.prepare('firn shares --revoke $PHOTO && mkdir album && cp photo.jpg album && firn add album');
+  await cedar.prepare('firn shares --revoke $PHOTO; mkdir album && cp photo.jpg album && firn add album');
   await cedar.run('firn rm -q --force photo.bak && firn get $PHOTO -o -');
 }
 
