@@ -1592,7 +1592,7 @@ paths:
           schema: {$ref: "#/components/schemas/Hash"}
         - {name: kind, in: query, description: "With `hash` or `dry_run`: what the content must be.", schema: {type: string, enum: [file, folder]}}
         - {name: mode, in: query, description: "Permission bits, which `firn get` applies under its umask.", schema: {$ref: "#/components/schemas/EntryMode"}}
-        - {name: mtime, in: query, description: The modification time., schema: {type: string, format: date-time}}
+        - {name: mtime, in: query, description: "The modification time, as RFC 3339 or Unix milliseconds.", schema: {type: string, format: date-time}}
         - {name: file_name, in: query, description: "The name that `firn get` and browsers give the file, instead of the last segment of the name.", schema: {type: string, maxLength: 255}}
         - {$ref: "#/components/parameters/OnlyOwn"}
         - name: wait

@@ -79,7 +79,8 @@ test('every member reads, replaces and deletes a name at once', async () => {
   assert.equal(await holds(b, first.hash), false);
   for (const node of [b, host]) assert.equal(await readText(node, 'm/a+b.bin'), 'one');
 
-  assert.deepEqual((await put(b, 'm/a+b.bin', '', {}, 200)).previous, first);
+  const second = await put(b, `m/a+b.bin?mtime=${Date.parse(first.mtime)}`, '', {}, 200);
+  assert.deepEqual([second.previous, second.mtime, second.mode], [first, first.mtime, null]);
   assert.equal(await readText(host, 'm/a+b.bin'), '');
   assert.equal((await remove(c, 'm/a+b.bin')).writer, b.id);
   for (const [node, id] of [[a, 'getFile'], [host, 'getFile'], [b, 'deleteFile']])

@@ -38,6 +38,7 @@ const exceptions = [
   ['paging', ['getLogs', 'getKeyChanges'],
     'A feed has no last page: its released `next` is never null. lists.test.mjs follows its Link.'],
   ['both forms of a time', ['getConfiguration'], '`after` is a revision, not a time.'],
+  ['both forms of a time', ['putFile'], '`mtime` is stored, and filters nothing. files/api.test.mjs sends both forms.'],
   ['paging', ['getPrometheusTargets'], 'Prometheus defines the format.'],
   ['both forms of a time', ['getEvents', 'getDocEvents', 'getTransferEvents', 'getKeyChanges'],
     '`since` is the id of an event or a revision, not a time.'],
