@@ -141,9 +141,8 @@ ROUTE("GET", V1 "/shares", "listShares", "content cursor limit", BODY_NONE,
 ROUTE("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_share_delete, .forwarded = WRITE_ALLOWED)
 
-ROUTE("GET", V1 "/resolve", "resolve", "what peers newest owner", BODY_NONE,
-      SCOPE_BLOBS_READ, handle_resolve,
-      .node = {NODE_IN_QUERY, NAMES_OF_PEERS, "owner"})
+ROUTE("GET", V1 "/resolve", "resolve", "what peers", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_resolve)
 ROUTE("GET", V1 "/collections", "listCollections", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_collection_list)
 ROUTE("POST", V1 "/collections", "addCollection", "name name_b64 tag keep",

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "server/api/blobs/blobs.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -13,11 +14,13 @@
 void file_item_set(struct file_item *out, const struct node *n,
                    const struct file_entry *entry)
 {
+    const char *name = node_id_equal(&entry->writer, &n->key.id)
+                           ? n->name
+                           : node_name_of(n, &entry->writer);
+
     out->entry = *entry;
-    snprintf(out->writer_name, sizeof out->writer_name, "%s",
-             node_id_equal(&entry->writer, &n->key.id)
-                 ? n->name
-                 : node_name_of(n, &entry->writer));
+    utf8_copy_text(out->writer_name, sizeof out->writer_name, name,
+                   strlen(name));
 }
 
 json_t *json_put_name(json_t *object, const char *key, const char *name)

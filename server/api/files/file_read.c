@@ -131,7 +131,7 @@ static void choose_version(void *arg)
     struct http_job *job = &r->open.job;
     enum err e;
 
-    strcpy(r->target, TARGET_PREFIX);
+    memcpy(r->target, TARGET_PREFIX, strlen(TARGET_PREFIX));
     hash_format(&r->open.hash, r->target + strlen(TARGET_PREFIX));
     e = download_follow(job->daemon, &r->download, r->target);
     if (e != ERR_OK || download_is_refused(&r->download)) {
