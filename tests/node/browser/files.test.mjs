@@ -70,10 +70,11 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
   await t.test('deleting a tagged file spares an identical value of a document', async () => {
     await attic.succeed(['docs', 'new', 'team']);
     const { hash } = await attic.api('PUT', '/blobs?name=motd&tag=greeting', { body: 'hello' });
+    await attic.api('PUT', '/files/etc/issue', { body: 'hello' });
     await attic.succeed(['docs', 'set', 'team', 'greeting', 'hello']);
     await row(hash).getByRole('checkbox').check();
     await press('Delete…');
-    assert.match(await page.getByRole('dialog').innerText(), /other holds \(document team\)\. Only its name is removed/);
+    assert.match(await page.getByRole('dialog').innerText(), /other holds \(document team\)\. Only its (name is|\d names are) removed/);
     await press('Delete');
     await row(hash).waitFor({ state: 'detached' });
     assert.deepEqual((await attic.api('GET', `/blobs/${hash}/holds`)).holds.map(({ kind }) => kind), ['document']);

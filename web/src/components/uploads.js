@@ -112,9 +112,9 @@ const UploadRow = ({ u }) => html`
       ${u.isFolder && html`<span class="muted">${count(u.count, 'file')}</span>`}
       <span class="spring"></span>
       <span class="facts-line">
-        ${isUploadOver(u) ? size(u.size) : `${size(u.done)} of ${size(u.size)}`}</span>
-      ${u.result && html`
-        <${CopyButton} text=${u.result.hash} what="Hash" label="Hash" />`}
+        ${u.result || isUploadOver(u) ? size(u.size) : `${size(u.done)} of ${size(u.size)}`}</span>
+      ${u.state === 'done' && html`
+        <${CopyButton} text=${u.result?.hash} what="Hash" label="Hash" />`}
       ${u.state === 'asking' && html`
         <${Button} kind="small" aria-label=${`Replace ${titleOf(u)}`} onClick=${() => replaceShown(u)}>Replace<//>`}
       ${u.state === 'failed' && html`

@@ -9,6 +9,8 @@ import { fromBase64, keyText } from './documents.js';
 const phrases = Object.fromEntries(Object.entries({
   'add $': 'addBlob putBlob putBlobVerified addCollection putCollection',
   'add small files': 'addBlobBatch',
+  'write the file $': 'putFile',
+  'delete the file $': 'deleteFile',
   'start to upload $': 'createUpload createImageUpload',
   'continue an upload': 'continueUpload continueImageUpload',
   'delete an upload': 'deleteUpload deleteImageUpload',
@@ -122,7 +124,7 @@ function phraseOf(line) {
 const irregular = {
   set: 'set', read: 'read', put: 'put', send: 'sent', leave: 'left', log: 'logged', stop: 'stopped',
   ban: 'banned', unban: 'unbanned', cancel: 'cancelled', verify: 'verified', lose: 'lost',
-  forget: 'forgot',
+  forget: 'forgot', write: 'wrote',
 };
 
 /** @type {(phrase: string) => string} */
@@ -177,7 +179,7 @@ function objectOf({ object, target = '', action = '' }, nameOf) {
   if (/^(add|put)(Blob|Collection)|Upload$/.test(action)) return param ?? 'a file';
   if (/Credential/.test(action)) return 'a token or invitation';
   if (/Image/.test(action)) return rest.split('/', 2).join(':');
-  if (/(Key|Tag|Token)$/.test(action)) return rest;
+  if (/(Key|Tag|Token)$|^(put|delete|get)File$/.test(action)) return rest;
   return `${key ? `${/[?&]enc=base64url\b/.test(target) ? decodeKey(key) : key} in ` : ''}${/^[0-9a-f]{64}$/.test(id) ? nameOf(id) : id}`;
 }
 

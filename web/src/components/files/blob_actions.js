@@ -1,12 +1,12 @@
 // Actions on what this node stores: on one item, or on all selected ones.
 import { html } from 'htm/preact';
-import { baseName, utf8Of } from '../../lib/file_names.js';
+import { baseName, nameBytes, utf8Of } from '../../lib/file_names.js';
 import { count, size, visible } from '../../lib/format.js';
 import { holdsText, ownName, titleOf, userTags } from '../../lib/names.js';
 import { call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { chooseBlobs } from '../../state/blobs.js';
-import { readFiles } from '../../state/files.js';
+import { deleteFile, readFiles } from '../../state/files.js';
 import { changeEach, edit } from '../../state/lists.js';
 import { isConsumer, whyNot, whyNotForward } from '../../state/login.js';
 import { isInCluster, node } from '../../state/node.js';
@@ -94,20 +94,21 @@ const NAMES_LISTED = 64;
 const HIDDEN_HOLDS = ['document', 'base', 'overlay', 'use', 'doubt'];
 
 /**
- * The files of the cluster's list that have this content. A hold has their name, unless that is not UTF-8.
+ * The files of the cluster's list that have this content. A hold has their name. If that name is not text, the hold has
+ * spaces for the other bytes, and no command.
  * @type {(file: Rest.File, holds: Rest.Hold[]) => Promise<Rest.FileEntry[]>}
  */
 async function listedFiles({ hash, content }, holds) {
-  const names = new Set(isConsumer.value ? [] : holds.flatMap(({ kind, name }) => (name && /^(file|folder|tag)$/.test(kind) ? name : [])));
-  const pages = await Promise.all([...names].map((name) =>
-    readFiles(utf8Of(name.split('\ufffd')[0]), { local: 'true', limit: name.includes('\ufffd') ? 1000 : 1 })));
-  return pages.flatMap((it) => it.items).filter((it) => it.hash === hash || it.hash === content);
+  const pages = await Promise.all(holds.filter(({ kind }) => !isConsumer.value && /^(file|folder|tag)$/.test(kind)).map(({ name, release }) =>
+    readFiles(utf8Of((release ? name : name?.split(' ')[0]) ?? ''), { local: 'true', limit: release ? 1 : 1000 })));
+  const found = pages.flatMap((it) => it.items).filter((it) => it.hash === hash || it.hash === content);
+  return [...new Map(found.map((it) => [nameBytes(it), it])).values()];
 }
 
 /**
  * Identical files share one row, which shows only one of their names. If anything else needs the content,
  * only the names are removed.
- * @typedef {{ file: Rest.File, names: string[], listed: string[], needs: Rest.Hold[], keepsContent: boolean }} Deletion
+ * @typedef {{ file: Rest.File, names: string[], listed: Rest.FileEntry[], needs: Rest.Hold[], keepsContent: boolean }} Deletion
  * @param {Rest.File} file
  * @returns {Promise<Deletion>}
  */
@@ -121,13 +122,19 @@ async function planDeletion(file) {
   if (foreign)
     throw Object.assign(new Error(`This node keeps a copy of ${visible(foreign.name)}, which ${writerOf(foreign)} wrote.`),
       { hint: 'To delete the file in the whole cluster, use “All files”.' });
-  return { file, names, listed: listed.map((it) => it.name), needs, keepsContent: needs.length > 0 && names.length > 0 };
+  return { file, names, listed, needs, keepsContent: needs.length > 0 && names.length > 0 };
 }
 
 /** @param {Deletion} deletion */
-async function runDeletion({ file, names, keepsContent }) {
-  if (keepsContent) await changeEach(names, 'removed', (name) => call('DELETE', routes.blob(file.hash, { name, force: 'true' })));
-  else await call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {}));
+async function runDeletion({ file, names, listed, keepsContent }) {
+  if (keepsContent) {
+    const own = names.filter((name) => !listed.some((it) => it.name !== name && baseName(it.name) === name));
+    await changeEach(own, 'removed', (name) => call('DELETE', routes.blob(file.hash, { name, force: 'true' })));
+    // Removing a name also deletes the listed file of exactly that name.
+    await changeEach(listed.filter((it) => !own.includes(it.name)), 'deleted', deleteFile);
+  } else {
+    await call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {}));
+  }
 }
 
 /** @param {Deletion} deletion */
@@ -147,8 +154,8 @@ async function deleteFiles(chosen) {
   /** @type {Deletion[]} */
   const deletions = [];
   for (let at = 0; at < files.length; at += 10) deletions.push(...await Promise.all(files.slice(at, at + 10).map(planDeletion)));
-  const listed = [...new Set(deletions.flatMap((it) => it.listed))];
-  const otherNames = deletions.flatMap(({ file, names }) => names.filter((name) => names.length > 1 && name !== file.name && !listed.includes(name)));
+  const listed = deletions.flatMap((it) => it.listed).map((it) => it.name);
+  const otherNames = deletions.flatMap(({ file, names }) => names.filter((name) => names.length > 1 && name !== file.name && !listed.some((it) => baseName(it) === name)));
   const freed = deletions.filter((it) => !it.keepsContent).map((it) => it.file);
   const answer = await confirmLoss({
     title: `Delete ${what}?`, confirm: 'Delete',

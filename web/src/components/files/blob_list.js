@@ -88,7 +88,7 @@ const Filter = () => html`
       onText=${(/** @type {string} */ q) => setFilter({ q })} />
     <select id="filter-state" aria-label="State" value=${blobFilter.value.state}
       onChange=${withText((state) => setFilter({ state }))}>
-      <option value="">All files</option>
+      <option value="">Any state</option>
       <option value="complete">Complete</option>
       <option value="partial">Partial</option>
     </select>

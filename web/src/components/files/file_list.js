@@ -75,8 +75,8 @@ function FileTable({ rows }) {
     ${chosen.size > 0 && html`<${Bulk} size=${chosen.size} actions=${[send, download, remove]} onClear=${clear} />`}
     <table class="table files" aria-label="Files">
       <thead><tr>
-        <td class="cell-tick">${files.length > 0 && html`<input type="checkbox" aria-label="Select all on this page"
-          checked=${files.every(isChosen)} onChange=${() => toggle(files)} />`}</td>
+        <th scope="col" class="cell-tick"><input type="checkbox" aria-label="Select all files on this page" disabled=${!files.length}
+          checked=${files.length > 0 && files.every(isChosen)} onChange=${() => toggle(files)} /></th>
         <th scope="col">Name</th><th scope="col" class="num cell-size">Size</th>
         <th scope="col" class="second cell-writer">Writer</th><th scope="col" class="num extra cell-when">Written</th>
         <th scope="col" class="cell-actions"><span class="offscreen">Actions</span></th></tr></thead>
