@@ -21,6 +21,8 @@ test('audit lines become sentences with names', () => {
   for (const [line, sentence] of [
     [anna('addBlob', 'blobs?name=a & b?.txt&keep=cache'), 'anna added a & b?.txt'],
     [anna('addBlob', 'blobs'), 'anna added a file'],
+    [anna('putFile', `files/models/a+b.bin?hash=${file}`), 'anna wrote the file models/a+b.bin'],
+    [anna('deleteFile', 'files/models/a.bin'), 'anna deleted the file models/a.bin'],
     [anna('deleteBlob', `blobs/${file}`, { object: 'old.txt' }), 'anna deleted old.txt'],
     [anna('withdrawTicket', `access/tickets/${file}`), 'anna revoked the share of photos'],
     [anna('putImage', 'images/debian/12?os=linux'), 'anna published the image debian:12'],

@@ -6,6 +6,7 @@ import { count, visible } from '../lib/format.js';
 import { hasMoved } from '../lib/happened.js';
 import { readFiles } from '../state/files.js';
 import { useHint } from '../state/loading.js';
+import { isConsumer } from '../state/login.js';
 import { machines } from '../state/nodes.js';
 import { hrefOf, remembered } from '../state/page.js';
 import { nodes } from '../state/topology.js';
@@ -36,8 +37,9 @@ export function FirstSteps({ nodeId, files, images }) {
   const isLoaded = transfers.value && uploadsTo.value && nodes.value.length > 0;
   const isDone = hasMoved({ transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], files, images });
   useEffect(() => { if (isDone) close(); }, [isDone]);
-  const isOpen = !isDone && state.value === 'open';
-  const first = useHint(async () => (isOpen ? readFiles('', { limit: 1 }) : null), { on: ['file'], keys: [isOpen] });
+  // A consumer cannot add a file that others find by its name.
+  const isOpen = !isDone && state.value === 'open' && !isConsumer.value;
+  const first = useHint(async () => (isOpen ? readFiles('', { local: 'true', limit: 1 }) : null), { on: ['file'], keys: [isOpen] });
   if (!isLoaded || !first) return null;
 
   const others = nodes.value.filter((it) => /connected|reachable/.test(it.data.state)).length;

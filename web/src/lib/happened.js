@@ -163,7 +163,8 @@ export function happenings(
   { transfers, uploads, peers, blobs, images = [], members = [], configs = [], events = [], halted = [], nameOf }, most) {
   const byId = new Map(members.map((m) => [m.id, m]));
   const ended = transfers.filter((t) => t.state === 'completed' || t.state === 'failed');
-  const files = events.filter((e) => e.type === 'file' && e.data.name);
+  // A transfer with a tag also writes the file of that name.
+  const files = events.filter(({ type, data }) => type === 'file' && data.name && !ended.some((t) => t.tag === data.name && t.hash === data.hash));
   const listedOtherwise = new Set([...transfers, ...images, ...configs, ...files.map((e) => e.data)].map((it) => it.hash));
   const all = [
     ...ended.filter((t) => t.state === 'failed' || t.bytes_fetched > 0).map(ofTransfer),

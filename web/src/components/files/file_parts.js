@@ -61,6 +61,7 @@ export const Crumbs = ({ crumbs }) => html`
 /** The size, or the progress while the node fetches the content. @param {{ of: { hash?: string, name: string, size: number | null } }} props */
 export function SizeOrProgress({ of }) {
   const fetching = of.hash && transfers.value?.find((t) => !isOver(t) && [t.hash, t.part_of?.hash].includes(of.hash));
+  if (!fetching && of.size == null) return html`<span class="muted">not fetched</span>`;
   if (!fetching) return html`<span title=${exact(of.size)}>${size(of.size)}</span>`;
   const done = percentDone(fetching);
   return html`<span class="partial"><a href=${hrefOf('transfers')}>Fetching${done != null && ` ${done}%`}</a>

@@ -33,7 +33,7 @@ const pageSize = 100;
 function Level({ path, crumbs, version, fetches, hrefTo, read, urlOf }) {
   const [q, setText] = useState('');
   const loaded = usePaged((cursor) => read({ q, cursor, limit: pageSize }),
-    { on: fetches ? [] : ['transfer'], everyMs: 60_000, keys: [q, version] });
+    { on: ['blob_added', 'blob_state'], everyMs: 60_000, keys: [q, version] });
   useFocusAfterLink('level');
   const { page } = loaded;
   const here = bytesOf(page?.path, page?.path_b64);
