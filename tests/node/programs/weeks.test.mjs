@@ -11,7 +11,7 @@ const SECONDS = 60;
 const MODEL_SEED = 81;
 /** The model's round ends after a number of steps, so a slow machine omits none. */
 const MODEL_STEPS = 60;
-const REQUIRED_STEPS = ['images add --copies', 'cluster label', 'images rollout', 'images promote --wait', 'publish',
+const REQUIRED_STEPS = ['images add --copies', 'PUT /files', 'cluster label', 'images rollout', 'images promote --wait', 'publish',
   'publish --stages', 'images copies', 'backup', 'cluster join', 'cluster drain', 'kill a node', 'partition'];
 
 // Both tests mostly wait. Each has a scope of its own: a node must end before its disk is unmounted.
