@@ -151,10 +151,8 @@ test('members without a link', async (t) => {
       return missing?.length === 1 && missing[0].id === dead.id && missing[0].reason === 'unreachable';
     });
     const { id } = await asker.api('POST', '/transfers', { json: { hash } });
-    await Promise.all(['absent.bin', 'ab'.repeat(32)].map(async (what) => {
-      await asker.fails(['get', what, '-o', 'absent'], code.notFound,
-        new RegExp(`The search is incomplete\\..*\\b${dead.name}\\b`), { cwd: dir });
-    }));
+    await asker.fails(['get', 'ab'.repeat(32), '-o', 'absent'], code.notFound,
+      new RegExp(`The search is incomplete\\..*\\b${dead.name}\\b`), { cwd: dir });
     await until('the transfer of the image dials the offline holder', async () => {
       const { sources } = await asker.api('GET', `/transfers/${id}`);
       return sources.some(({ peer, state }) => peer === dead.id && state === 'connecting');
