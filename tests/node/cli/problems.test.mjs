@@ -243,10 +243,10 @@ test('rm of a file in a folder names the folder', async (t) => {
   const cwd = tempDir(t);
   mkdirSync(join(cwd, 'photos'));
   writeFileSync(join(cwd, 'photos', 'cat.jpg'), 'cat');
-  writeFileSync(join(cwd, 'disk.qcow2'), 'disk');
-  await node.succeed(['send', 'disk.qcow2', 'photos'], { cwd });
-  await node.fails(['rm', 'disk.qcow2'], code.failed,
-    /^firn: rm disk\.qcow2: The file is part of "disk\.qcow2, photos"\. Remove that instead\.\n$/);
+  const folder = await node.output(['add', '-q', 'photos'], { cwd });
+  const [{ hash }] = (await node.api('GET', `/collections/${folder}`)).items;
+  await node.fails(['rm', hash], code.failed,
+    new RegExp(`The file is part of "photos"\\. Remove that instead\\.\\n.*\`firn rm ${folder.slice(0, 12)}\`\\.\\n$`));
 });
 
 test('get reports an interruption, a revoked share and an offline sender', async (t) => {

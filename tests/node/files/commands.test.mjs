@@ -204,9 +204,11 @@ test('the commands that change files', async (t) => {
 
     await bob.succeed(['rm', '--force', 'one']);
     await untilEqual(async () => (await sharesOf(anna)).sort(), [single.hash, fourth].sort());
+    const unsaved = readFileSync(join(anna.dir, 'access'));
     await anna.succeed(['rm', 'sent']);
     assert.deepEqual(await sharesOf(anna), [fourth]);
     await anna.stop();
+    writeFiles(anna.dir, { access: unsaved }); // as if a full disk had refused the revocation
     await bob.succeed(['rm', 'four']);
     await anna.restart({ samePort: true });
     await untilEqual(() => sharesOf(anna), []);

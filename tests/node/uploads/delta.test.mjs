@@ -110,7 +110,7 @@ test('send finds shifted data in the previous file or folder, on any member', { 
     for (const [i, node] of [first, first, second].entries()) {
       bytes = insert(bytes, 1000 + i * MIB, randomBytes(7));
       const top = name.split('/')[0];
-      const done = await run(t, node, ['send', join(writeFiles(tempDir(t), { [name]: bytes }), top)]);
+      const done = await run(t, node, ['send', '--force', join(writeFiles(tempDir(t), { [name]: bytes }), top)]);
       if (i > 0) assertBelow(done, LITTLE);
       const cwd = tempDir(t);
       await node.succeed(['get', top], { cwd });
