@@ -445,12 +445,30 @@ static void amend(struct import *im, const char *request,
     workers_submit(im->all->cfg.node->workers, &im->work);
 }
 
+/* A request for a cached file can also follow an import that keeps its result. */
+static struct import *find_kept(const struct imports *all, const char *request)
+{
+    json_auto_t *wanted = json_loads(request, 0, NULL);
+
+    if (json_object_del(wanted, "cached") != 0)
+        return NULL;
+    LIST_FOREACH (it, tmp, &all->imports) {
+        struct import *im = LIST_ENTRY(it, struct import, node);
+
+        if (im->importer.transfer != NULL &&
+            json_equal(im->request.root, wanted))
+            return im;
+    }
+    return NULL;
+}
+
 void import_start(struct imports *all, const char *request,
                   const struct transfer_request *options,
                   import_started_fn *done, void *arg)
 {
     struct transfers *ts = all->cfg.node->transfers;
-    struct import *same = find_same(all, request);
+    struct import *kept = find_kept(all, request);
+    struct import *same = kept != NULL ? kept : find_same(all, request);
     struct transfer_request rq = *options;
     struct store_import shown = {0};
     struct import *im = NULL;
@@ -467,7 +485,7 @@ void import_start(struct imports *all, const char *request,
                                      .priority = rq.priority,
                                      .has_max_bps = true,
                                      .max_bps = rq.max_bps});
-        if (strcmp(same->text, request) == 0)
+        if (same == kept || strcmp(same->text, request) == 0)
             done(ERR_OK, id, arg);
         else
             amend(same, request, done, arg);
