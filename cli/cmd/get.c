@@ -939,14 +939,14 @@ static enum err find_image_offline(struct cli *c, const struct opts *o,
     struct resolved resolved;
     enum err e = resolve_word(c, word, &how, &resolved, em);
 
-    if (e == ERR_NOT_FOUND)
-        e = find_image(c, o, word, out, em);
-    else if (e == ERR_OK)
-        e = ERR_NOT_FOUND;
-    *em = e == ERR_OK          ? (struct errmsg){0}
-          : e == ERR_NOT_FOUND ? unavailable
-                               : *em;
-    return e == ERR_NOT_FOUND ? ERR_REFUSED : e;
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        return e;
+    *em = (struct errmsg){0};
+    e = e == ERR_OK ? ERR_NOT_FOUND : find_image(c, o, word, out, em);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    *em = unavailable;
+    return ERR_REFUSED;
 }
 
 static enum err find_part(struct cli *c, const struct opts *o, const char *word,
