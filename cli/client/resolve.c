@@ -449,12 +449,6 @@ enum err resolve_word(struct cli *c, const char *word,
     return e;
 }
 
-enum err resolve_source(struct cli *c, const char *word, struct resolved *out,
-                        struct errmsg *em)
-{
-    return resolve_word(c, word, &(struct resolve_how){0}, out, em);
-}
-
 enum err resolve_on_node(struct cli *c, const char *word, struct resolved *out,
                          struct errmsg *em)
 {
@@ -466,7 +460,7 @@ enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
                       struct errmsg *em)
 {
     if (!text_is_hash(word))
-        return resolve_source(c, word, out, em);
+        return resolve_word(c, word, &(struct resolve_how){0}, out, em);
     *out = (struct resolved){0};
     snprintf(out->hash, sizeof out->hash, "%s", word);
     return ERR_OK;
@@ -475,7 +469,7 @@ enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
 enum err resolve_local(struct cli *c, const char *word, struct resolved *out,
                        struct errmsg *em)
 {
-    enum err e = resolve_source(c, word, out, em);
+    enum err e = resolve_word(c, word, &(struct resolve_how){0}, out, em);
 
     if (e != ERR_NOT_FOUND || !text_is_hash(word))
         return e;
@@ -577,12 +571,6 @@ static enum err find_all(struct cli *c, const struct opts *o, size_t from,
             break;
     }
     return first;
-}
-
-enum err resolve_each(struct cli *c, const struct opts *o, size_t from,
-                      const char *verb, resolve_each_fn *fn)
-{
-    return resolve_each_with(c, o, from, verb, resolve_hash, fn);
 }
 
 enum err resolve_each_with(struct cli *c, const struct opts *o, size_t from,

@@ -67,12 +67,8 @@ ERR_RESULT enum err resolve_word(struct cli *c, const char *word,
                                  const struct resolve_how *how,
                                  struct resolved *out, struct errmsg *em);
 
-/* As resolve_word(), without options. */
-ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
-                                   struct resolved *out, struct errmsg *em);
-
-/* As resolve_source(), but a complete hash is copied without a request, and the other fields stay
- * empty. */
+/* As resolve_word() without options, but a complete hash is copied without a request, and the other
+ * fields stay empty. */
 ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em);
 
@@ -85,7 +81,7 @@ ERR_RESULT enum err resolve_local(struct cli *c, const char *word,
 ERR_RESULT enum err resolve_stored(struct cli *c, const char *word,
                                    struct resolved *out, struct errmsg *em);
 
-/* As resolve_source(), without the cluster's files. */
+/* As resolve_word(), without the cluster's files. */
 ERR_RESULT enum err resolve_on_node(struct cli *c, const char *word,
                                     struct resolved *out, struct errmsg *em);
 
@@ -112,16 +108,11 @@ bool resolve_hint_similar(const struct cli *c, const char *word,
     "Share the file with `firn send` on the node that has it, and use the "    \
     "ticket.\nTo find files by name, form a cluster with `firn cluster new`."
 
-/* As cli_each(), with the match in place of each argument. If any argument is
+/* As cli_each(), with the match of `resolve` in place of each argument. If any argument is
  * ambiguous, `fn` is not called at all. */
 typedef enum err resolve_each_fn(struct cli *c, const struct opts *o,
                                  const struct resolved *match,
                                  struct errmsg *em);
-ERR_RESULT enum err resolve_each(struct cli *c, const struct opts *o,
-                                 size_t from, const char *verb,
-                                 resolve_each_fn *fn);
-
-/* As resolve_each(), with `resolve` in place of resolve_hash(). */
 typedef enum err resolve_fn(struct cli *c, const char *word,
                             struct resolved *out, struct errmsg *em);
 ERR_RESULT enum err resolve_each_with(struct cli *c, const struct opts *o,

@@ -112,18 +112,18 @@ test('a part of a folder', async (t) => {
 
   await t.test('costs only its own bytes', async () => {
     const fetched = await countFetched(hazel, async () => {
-      await hazel.succeed(['get', 'sets/cats/val/', '--exclude', '*.tmp'], { cwd });
+      await hazel.succeed(['get', 'sets/cats/val/'], { cwd });
       await hazel.succeed(['get', 'sets/cats/labels.csv'], { cwd });
     });
     assert.ok(fetched < MiB, `${fetched} bytes were fetched`);
-    assert.deepEqual(filesIn(cwd), ['labels.csv', 'val/1', 'val/deep/2']);
+    assert.deepEqual(filesIn(cwd), ['labels.csv', 'val/1', 'val/a.tmp', 'val/deep/2']);
     assert.deepEqual([textOf(cwd, 'val/deep/2'), textOf(cwd, 'labels.csv'), modeOf(cwd, 'labels.csv')], ['two', 'labels', '600']);
     assert.equal(await hazel.output(['get', 'sets/cats/val/1', '-o', '-']), 'one');
   });
 
   await t.test('is mirrored by --delete, except for excluded paths', async () => {
     writeFiles(cwd, { 'val/1': 'edited', 'val/extra': '', 'val/own.tmp': '', beside: '' });
-    rmSync(join(cwd, 'val/deep'), { recursive: true });
+    for (const path of ['val/deep', 'val/a.tmp']) rmSync(join(cwd, path), { recursive: true });
     await hazel.succeed(['get', '--delete', '--exclude', '*.tmp', 'sets/cats/val'], { cwd });
     assert.deepEqual(filesIn(cwd), ['beside', 'labels.csv', 'val/1', 'val/deep/2', 'val/own.tmp']);
     assert.equal(textOf(cwd, 'val/1'), 'one');
