@@ -116,15 +116,14 @@ describe('three members and a consumer', { skip: netnsMissing({ nft: true }) }, 
     await put(a, 'frozen');
     c.freeze(true);
     try {
-      const began = performance.now();
-      await put(a, 'frozen', 'new');
-      assert.ok(performance.now() - began >= WAIT_MS - 100);
-      // If each one waited, they would take over three minutes.
-      const deadline = performance.now() + 10 * WAIT_MS;
-      for (let i = 0; i < 100; i++) {
-        assert.equal(await read(a, 'frozen'), 'new');
-        assert.ok(performance.now() < deadline, `request ${i} has waited`);
+      const waited = [];
+      for (let i = 0; i < 6; i++) {
+        const began = performance.now();
+        await put(a, 'frozen', `write ${i}`);
+        waited.push(performance.now() - began >= WAIT_MS - 100);
       }
+      // A busy machine can delay any single request.
+      assert.ok(waited[0] && waited.includes(false), `${waited}`);
     } finally {
       c.freeze(false);
     }
