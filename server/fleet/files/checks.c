@@ -25,6 +25,8 @@
 #define RETRY_STUCK_MS 60000
 #define SWEEP_DELAY_MS 1000 /* members connect one after another */
 #define SWEEP_EVERY_MS (UINT64_C(6) * 3600000)
+/* A member that learns late of a higher setting releases the copies that it gets until then. */
+#define SETTING_LAG_MS 60000
 #define RESWEEP_FIRST_MS 10000
 #define RESWEEP_MAX_MS 1800000
 #define STUCK_MS 3000 /* until a shortage counts */
@@ -499,7 +501,8 @@ static void run_sweep(struct copy_checks *k)
     if (k->sweep.is_running || k->now_ms < k->sweep_ms)
         return;
     k->sweep = (struct copy_pass){.is_running = true};
-    k->sweep_ms = k->now_ms + SWEEP_EVERY_MS;
+    k->sweep_ms =
+        k->now_ms < k->agreed_ms ? k->agreed_ms : k->now_ms + SWEEP_EVERY_MS;
     k->dropped_before = k->dropped;
     k->dropped = 0;
     k->has_dropped = false;
@@ -758,6 +761,8 @@ bool checks_set_view(struct copy_checks *k, const struct copy_view *view,
     unsigned changes;
 
     k->now_ms = k->members_ms = now_ms;
+    if (k->copies != 0 && view->copies > k->copies)
+        k->agreed_ms = now_ms + SETTING_LAG_MS;
     list_init(&orphans);
     changes = order_set_view(k, view, &orphans);
     repeat_walks(k, &orphans);

@@ -89,6 +89,7 @@ struct copy_host {
     uint8_t weight; /* as in struct placement_node */
     bool is_online;
     uint64_t seen_ms; /* when it was last online; wall clock; 0: never */
+    uint64_t session; /* identifies its process; 0: unknown */
 };
 
 struct copy_view {

@@ -103,6 +103,7 @@ struct copy_checks {
     struct copy_pass sweep, audit_pass;
     struct copy_audit *audit;
     uint64_t sweep_ms;
+    uint64_t agreed_ms; /* all members have a raised setting by then */
     struct backoff sweep_backoff;
     /* Short names that did not fit the table: since this sweep began, and during the previous one. */
     uint64_t dropped, dropped_before;

@@ -15,8 +15,11 @@ static enum err add_host(struct file_copies *k, const struct node_id *id)
     const struct survey *s = k->cfg.survey;
     const size_t at = roster_find(&s->roster, id);
     const bool is_self = node_id_equal(id, &k->cfg.node->key.id);
+    const struct peer *p =
+        k->cfg.node->peers != NULL ? peers_get(k->cfg.node->peers, id) : NULL;
     struct copy_host host = {
         .id = *id,
+        .session = p != NULL ? p->session : 0,
         .weight = at != ROSTER_NONE ? s->roster.nodes[at].weight : 0,
         .is_online = is_self || hosts_is_online(k->cfg.hosts, id)};
 

@@ -125,11 +125,15 @@ static void replace_members(struct copy_checks *k, const struct copy_view *view,
     k->generation++;
 }
 
-/* Returns whether the member has connected. */
+/* Returns whether the member has connected. A quick restart counts too, because it may follow a restore. */
 static bool update_member(struct copy_checks *k, struct copy_member *m,
                           const struct copy_host *host, struct list *orphans)
 {
-    const bool has_connected = host->is_online && !m->host.is_online;
+    const uint64_t session = m->host.session;
+    const bool has_restarted =
+        session != 0 && host->session != 0 && host->session != session;
+    const bool has_connected =
+        host->is_online && (!m->host.is_online || has_restarted);
 
     if (!host->is_online && member_is_present(m)) {
         m->absent_ms = k->now_ms;
@@ -140,6 +144,8 @@ static bool update_member(struct copy_checks *k, struct copy_member *m,
         backoff_reset(&m->backoff);
     }
     m->host = *host;
+    if (host->session == 0)
+        m->host.session = session;
     if (node_id_equal(&host->id, &k->cfg.self))
         k->self = m;
     return has_connected;

@@ -301,8 +301,10 @@ static enum sim_outcome judge_name(struct sim_world *w, unsigned name,
     if (newest.content == 0)
         return rows == 0 ? OUTCOME_EXACT : OUTCOME_SURPLUS;
     *is_lost |= sources == 0;
-    if (sources > 0 && kept < min_u64(w->copies, order))
+    if (sources > 0 && kept < min_u64(w->copies, order)) {
+        TRACE(w, "%s has %zu copies", name_of(name), kept);
         return OUTCOME_SHORT;
+    }
     return sources > 0 && order >= w->copies && rows > w->copies
                ? OUTCOME_SURPLUS
                : OUTCOME_EXACT;

@@ -60,7 +60,6 @@ struct sim_node {
     uint64_t due_ms, tick_ms;
     /* Its view, which lags. */
     uint8_t weights[NODES];
-    unsigned seen_boots[NODES];
     uint64_t seen_ms[NODES];
     enum keep_answer fetches[NAMES];
     uint64_t failed_ms[NAMES];
@@ -471,7 +470,6 @@ static void run_event(struct sim_world *w, const struct sim_event *e)
 
 /* ---- processes ---- */
 
-/* A node notices each restart of another one as a disconnection. */
 static void update_view(struct sim_node *n)
 {
     struct sim_world *w = n->world;
@@ -480,16 +478,14 @@ static void update_view(struct sim_node *n)
 
     EACH_NODE(w, m)
     {
-        const bool is_online =
-            reaches(n, m) && (m == n || n->seen_boots[m->index] == m->boots);
+        const bool is_online = reaches(n, m);
 
-        n->seen_boots[m->index] = m->boots;
         if (is_online)
             n->seen_ms[m->index] = wall_ms(n);
         if (is_in_order(m))
-            hosts[len++] =
-                (struct copy_host){id_of(m->index), n->weights[m->index],
-                                   is_online, n->seen_ms[m->index]};
+            hosts[len++] = (struct copy_host){
+                id_of(m->index), n->weights[m->index], is_online,
+                n->seen_ms[m->index], is_online ? m->boots : 0};
     }
     if (checks_set_view(n->checks,
                         &(struct copy_view){hosts, len, w->copies, GRACE_MS},
