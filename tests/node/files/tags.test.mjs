@@ -89,7 +89,8 @@ test('the same content does not change the writer, and an upload with a name mov
   const body = randomBytes(50);
   const hash = await put(a, 'tag=same', body);
   await put(b, 'tag=same', body);
-  assert.equal((await fileOf('same')).writer_name, 'a');
+  await b.api('DELETE', '/tags/same');
+  assert.equal((await fileOf('same'))?.writer_name, 'a');
 
   const later = await put(a, 'name=same');
   assert.equal(await hashOf('same'), later);
