@@ -456,6 +456,22 @@ enum err resolve_on_node(struct cli *c, const char *word, struct resolved *out,
                         out, em);
 }
 
+bool resolve_hint_kept(struct cli *c, const char *word, struct resolved *out)
+{
+    struct thing t = {.prefix = "/api/v1/blobs/", .suffix = "/file"};
+    json_auto_t *item = NULL, *file = NULL;
+    struct errmsg em = {0};
+    bool is_deleted = false;
+
+    if (query_entry(c, word, NULL, true, &item, &is_deleted, &em) != ERR_OK ||
+        strcmp(c->problem, "cluster_consumer") != 0 ||
+        resolve_on_node(c, word, out, &em) != ERR_OK)
+        return false;
+    t.name = out->hash;
+    file = thing_hint(c, &t);
+    return file != NULL && !api_flag(file, "cached");
+}
+
 enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
                       struct errmsg *em)
 {

@@ -81,6 +81,9 @@ ERR_RESULT enum err resolve_local(struct cli *c, const char *word,
 ERR_RESULT enum err resolve_stored(struct cli *c, const char *word,
                                    struct resolved *out, struct errmsg *em);
 
+/* Is the node a consumer that keeps content under this name or tag? A failed request gives false. */
+bool resolve_hint_kept(struct cli *c, const char *word, struct resolved *out);
+
 /* As resolve_word(), without the cluster's files. */
 ERR_RESULT enum err resolve_on_node(struct cli *c, const char *word,
                                     struct resolved *out, struct errmsg *em);

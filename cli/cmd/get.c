@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -949,6 +950,24 @@ static enum err find_image_offline(struct cli *c, const struct opts *o,
     return ERR_REFUSED;
 }
 
+/* A consumer that reaches no member delivers what it keeps under that name. The cluster may have a newer
+ * version, which may already be at the target, so the command must not be able to replace anything. */
+static bool find_kept_offline(struct cli *c, const struct opts *o,
+                              const char *word, struct resolved *out)
+{
+    const char *to = opts_value(o, "output");
+    struct stat st;
+
+    if (opts_has(o, "owner") || opts_has(o, "force") || opts_has(o, "delete") ||
+        (to != NULL && (strcmp(to, "-") == 0 ||
+                        (stat(to, &st) == 0 && !S_ISDIR(st.st_mode)))) ||
+        !resolve_hint_kept(c, word, out))
+        return false;
+    cli_warn("No full member responds, so this is the version that this node "
+             "keeps. The cluster may have another one.");
+    return true;
+}
+
 static enum err find_part(struct cli *c, const struct opts *o, const char *word,
                           struct get_source *src, struct errmsg *em)
 {
@@ -974,9 +993,16 @@ static enum err find_named(struct cli *c, const struct opts *o,
     struct resolved resolved;
     enum err e = resolve_word(c, word, &how, &resolved, em);
 
-    if (may_be_image && e != ERR_OK &&
-        strcmp(c->problem, "list_unavailable") == 0)
-        return find_image_offline(c, o, word, out, em);
+    if (e != ERR_OK && strcmp(c->problem, "list_unavailable") == 0) {
+        if (may_be_image)
+            return find_image_offline(c, o, word, out, em);
+        if (!find_kept_offline(c, o, word, &resolved)) {
+            snprintf(c->problem, sizeof c->problem, "list_unavailable");
+            return e;
+        }
+        *em = (struct errmsg){0};
+        e = ERR_OK;
+    }
     if (may_be_image && e == ERR_NOT_FOUND)
         return find_image(c, o, word, out, em);
     if (resolved.is_unknown)

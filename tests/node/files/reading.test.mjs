@@ -273,4 +273,7 @@ test('get writes no older version while the current one is unreachable', async (
   await atlas.stop();
   await hazel.fails(['get', 'owned', '-o', '-'], code.failed, /--local/);
   assert.equal(await hazel.output(['get', '--local', 'owned', '-o', '-']), 'by atlas');
+  await hazel.fails(['get', 'owned', '-o', 'installed'], code.failed, /--local/, { cwd });
+  assert.match((await hazel.succeed(['get', 'owned', '-o', 'kept'], { cwd })).err, /the version that this node keeps/);
+  assert.deepEqual([textOf(cwd, 'installed'), textOf(cwd, 'kept')], ['installed', 'by atlas']);
 });
