@@ -9833,7 +9833,7 @@ components:
         previous:
           description: The version that was replaced.
           anyOf: [{$ref: "#/components/schemas/FileEntry"}, {type: "null"}]
-        copies: {type: integer, minimum: 0, description: "After a wait: the members that have confirmed a copy, including this one if it is permanent."}
+        copies: {type: integer, format: int64, minimum: 0, description: "After a wait: the members that have confirmed a copy, including this one if it is permanent."}
         created: {type: boolean, description: "For a file in the body: this node did not have the content."}
         skipped_count: {type: integer, format: int64, minimum: 0, description: "For `format=tar`, as for `putCollection`."}
         skipped:
@@ -11553,7 +11553,7 @@ components:
           description: No problem has this field.
           items: {$ref: "#/components/schemas/DocKeyName"}
         file: {$ref: "#/components/schemas/FileEntry", description: "The current version, for `foreign_file`, `copies_refused` and `copies_pending`."}
-        copies: {type: integer, minimum: 0, description: "The confirmed copies, for `copies_refused` and `copies_pending`."}
+        copies: {type: integer, format: int64, minimum: 0, description: "The confirmed copies, for `copies_refused` and `copies_pending`."}
         key: {type: string, description: The key of the failed condition of a transaction.}
         revision: {type: integer, format: int64, description: "The current revision of `key`, or 0 if it does not exist."}
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}

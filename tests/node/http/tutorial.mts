@@ -47,8 +47,11 @@ export async function tutorial({ nodes, until, equal }: Setup) {
 
   // 3. Distribute a file, and a folder
   async function download(what: string) {
-    const { hash, format } = await until(`cedar finds ${what}`, async () =>
-      (await ok(cedar.GET('/api/v1/resolve', { params: { query: { what, peers: true } } }))).matches[0]);
+    const file = await until(`cedar finds ${what}`, async () =>
+      (await cedar.GET('/api/v1/files/{name}', { params: { path: { name: what }, query: { format: 'entry' } } })).data);
+    if (typeof file !== 'object' || !('writer' in file)) throw new Error(`${what} has no entry`);
+    const { hash } = file;
+    const format = file.kind === 'folder' ? 'hash_seq' : 'raw';
     const { id } = await ok(cedar.POST('/api/v1/transfers', { body: { hash, format } }));
     await until(`cedar has ${what}`, async () =>
       (await ok(cedar.GET('/api/v1/transfers/{id}', { params: { path: { id } } }))).state === 'completed');
