@@ -369,6 +369,7 @@ test('the list of a cluster', { skip: missing }, async (t) => {
     await outsider.addBytes(body);
     await show('transfers/failed');
     await press(page, 'Try again');
+    await page.waitForURL(/#\/transfers$/);
     await show('files/here');
     await page.locator(`.blob[data-hash="${hash}"]`).getByRole('link', { name: 'late.txt' }).waitFor();
   });
