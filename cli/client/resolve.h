@@ -100,6 +100,7 @@ void resolve_item_text(const json_t *item, const char *key, char *out,
                        size_t cap);
 void resolve_item_name(const json_t *item, char out[static FILE_NAME_SIZE]);
 
+/* Say in `em` that the name has been deleted, and where its former versions are. */
 void resolve_explain_deleted(const char *word, struct errmsg *em);
 
 /* If the unknown `word` is a prefix of names, or resembles one, say so in `em` and return true. */

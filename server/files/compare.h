@@ -24,6 +24,7 @@ struct list_comparison {
 
 void comparison_init(struct cluster_files *f);
 void comparison_clear(struct cluster_files *f);
+/* Start a comparison if one is due. Call this once a second. */
 void comparison_tick(struct cluster_files *f);
 
 /* The list is moving to another home. */

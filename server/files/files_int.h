@@ -39,6 +39,7 @@ bool file_list_is_consumer(const struct cluster_files *f);
 bool file_list_is_full_member(const struct cluster_files *f,
                               const struct node_id *id);
 
+/* Call the listeners. */
 void file_list_report_change(struct cluster_files *f,
                              const struct file_entry *entry);
 

@@ -14,6 +14,7 @@
 #define FILES_RESPONSE_MAX (4u << 20)
 #define LIST_BATCH 256
 
+/* The hash of a selection, including its end. */
 void list_fingerprint(const struct file_selection *s, struct hash *out);
 
 /* The functions that write fail with ERR_NOMEM or ERR_TOO_LARGE. Those that read return false for

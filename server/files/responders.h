@@ -42,6 +42,7 @@ struct list_question {
 
 void responders_init(struct cluster_files *f);
 void responders_clear(struct cluster_files *f);
+/* Forget the members that are idle. Call this once a second. */
 void responders_tick(struct cluster_files *f);
 
 /* Links take a moment after a start or a join. Until then, all permanent full members are targets. */

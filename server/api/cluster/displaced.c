@@ -45,7 +45,7 @@ void displaced_list(struct displaced_files *f, const struct daemon *d)
     f->count = is_consumer(d) ? f->rows : all.count;
     cursor_init(&c, all.entries.ptr, all.entries.len);
     for (size_t i = 0; i < LISTED_MAX && file_entry_read(&c, &entry); i++) {
-        file_item_set(&item, d->node, &entry);
+        file_item_set(&item, d, &entry);
         f->items = json_push(f->items, json_file_item(&item));
     }
 }

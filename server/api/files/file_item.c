@@ -5,18 +5,17 @@
 
 #include "base/text.h"
 #include "server/api/blobs/blobs.h"
+#include "server/daemon.h"
+#include "server/fleet/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/node/membership.h"
 
 /* ---- an entry ---------------------------------------------------------------*/
 
-void file_item_set(struct file_item *out, const struct node *n,
+void file_item_set(struct file_item *out, const struct daemon *d,
                    const struct file_entry *entry)
 {
-    const char *name = node_id_equal(&entry->writer, &n->key.id)
-                           ? n->name
-                           : node_name_of(n, &entry->writer);
+    const char *name = hosts_name(d->hosts, &entry->writer);
 
     out->entry = *entry;
     utf8_copy_text(out->writer_name, sizeof out->writer_name, name,

@@ -16,7 +16,7 @@ struct file_item {
 };
 
 /* [loop] */
-void file_item_set(struct file_item *out, const struct node *n,
+void file_item_set(struct file_item *out, const struct daemon *d,
                    const struct file_entry *entry);
 
 /* [any] The schema FileEntry of openapi.yaml. A tombstone has null in place of its content. */

@@ -94,7 +94,7 @@ static void on_former(enum err e, void *arg)
     for (size_t i = 0; e == ERR_OK && i < p->len; i++) {
         const struct file_entry entry = p->files[i].item.entry;
 
-        file_item_set(&p->files[i].item, p->job.node, &entry);
+        file_item_set(&p->files[i].item, p->job.daemon, &entry);
     }
     job_finish(&p->job, e);
 }
@@ -119,7 +119,7 @@ static void on_page(enum err e, const struct file_page *page,
     }
     cursor_init(&c, page->entries.ptr, page->entries.len);
     while (p->len < p->selector.limit && file_entry_read(&c, &entry))
-        file_item_set(&p->files[p->len++].item, p->job.node, &entry);
+        file_item_set(&p->files[p->len++].item, p->job.daemon, &entry);
     memcpy(p->next.name, page->next, strlen(page->next) + 1);
     job_finish(&p->job, ERR_OK);
 }

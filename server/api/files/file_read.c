@@ -170,7 +170,7 @@ static void on_found(enum err e, const struct file_found *found,
         job_finish(job, e);
         return;
     }
-    file_item_set(&r->item, job->node, entry);
+    file_item_set(&r->item, job->daemon, entry);
     if (entry->kind == FILE_FOLDER || r->format != FORMAT_DEFAULT) {
         job_finish(job, ERR_OK);
         return;

@@ -183,8 +183,8 @@ static void on_written(enum err e, const struct errmsg *em, void *arg)
         (void)job_check(
             job,
             etag_of(previous->kind != FILE_DELETED ? previous : NULL, etag));
-    file_item_set(&w->item, job->node, &w->put.entry);
-    file_item_set(&w->previous, job->node, previous);
+    file_item_set(&w->item, job->daemon, &w->put.entry);
+    file_item_set(&w->previous, job->daemon, previous);
     if (e != ERR_OK || !wait_for_copies(w))
         finish_explained(w, e, em);
 }
@@ -294,7 +294,7 @@ static void on_current(enum err e, const struct file_found *found,
     } else if (!job_check(job, etag_of(current, etag))) {
         job_finish(job, ERR_MISMATCH);
     } else if (is_surely_foreign(w, current)) {
-        file_item_set(&w->previous, job->node, current);
+        file_item_set(&w->previous, job->daemon, current);
         job_finish(job, ERR_EXISTS);
     } else {
         check_names_below(w);

@@ -86,7 +86,7 @@ static void note_file(const struct file_entry *entry, void *arg)
 
     if (!admit(f, EVENT_FILE))
         return;
-    file_item_set(&item, f->daemon->node, entry);
+    file_item_set(&item, f->daemon, entry);
     events_publish_json(f->daemon->events, EVENT_FILE,
                         json_merge(json_pack("{s:s, s:b}", "news",
                                              is_deleted ? "deleted" : "written",
