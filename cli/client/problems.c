@@ -213,9 +213,6 @@ static const struct advice {
     {"outcome_unknown", SHOW,
      "The service may have received the request. Check its effect before you "
      "repeat the call."},
-    {"method_not_allowed", HIDE,
-     "The node runs an older or newer version than this program; see `firn "
-     "version`."},
     {"blob_tagged", SHOW, "`firn ls --why` lists what needs the file."},
     {"blob_partial", HIDE,
      "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
@@ -446,13 +443,15 @@ void problem_expect_user_fields(void)
     has_user_fields = true;
 }
 
-/* This program usually chooses the names of fields and parameters, so only an older node rejects
- * them. */
+/* This program chooses the method, and usually the names of fields and parameters, so only an older
+ * node rejects them. */
 static bool is_node_too_old(const json_t *doc)
 {
-    return !has_user_fields &&
-           strcmp(api_str(doc, "code"), "invalid_request") == 0 &&
-           api_flag(doc, "unknown");
+    const char *code = api_str(doc, "code");
+
+    return strcmp(code, "method_not_allowed") == 0 ||
+           (!has_user_fields && strcmp(code, "invalid_request") == 0 &&
+            api_flag(doc, "unknown"));
 }
 
 static void write_request(const char *id, struct errmsg *em)

@@ -174,7 +174,8 @@ static enum err list_names(struct cli *c, const struct opts *o,
     path_start(&p, "/api/v1/files");
     path_query(&p, "prefix", prefix);
     path_query(&p, "former", l.is_former ? "true" : NULL);
-    path_query(&p, "local", opts_has(o, "local") ? "true" : NULL);
+    /* Always sent, so that a node without the list refuses the request instead of listing its blobs. */
+    path_query(&p, "local", opts_has(o, "local") ? "true" : "false");
     e = pages_walk(c, &p, print_item, &l, em);
     *has_items = l.items > 0;
     if (e == ERR_OK && *has_items && l.is_table)
