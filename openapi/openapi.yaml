@@ -9834,6 +9834,7 @@ components:
           description: The version that was replaced.
           anyOf: [{$ref: "#/components/schemas/FileEntry"}, {type: "null"}]
         copies: {type: integer, format: int64, minimum: 0, description: "After a wait: the members that have confirmed a copy, including this one if it is permanent."}
+        isolated: {type: boolean, description: "Present if no other full member responded. The write may then have replaced a version that this node does not know."}
         created: {type: boolean, description: "For a file in the body: this node did not have the content."}
         skipped_count: {type: integer, format: int64, minimum: 0, description: "For `format=tar`, as for `putCollection`."}
         skipped:

@@ -89,6 +89,9 @@ void file_list_write(struct cluster_files *f, struct file_put *w,
 void file_list_explain_conflict(const char *name, const char *other,
                                 struct errmsg *em);
 
+/* Did no member respond to the latest write, although the cluster has other permanent full members? */
+bool file_list_is_isolated(const struct cluster_files *f);
+
 /* ---- changes ----------------------------------------------------------------------------*/
 
 /* In the caller's memory. Each function may be NULL, and must not remove a listener. */

@@ -18,6 +18,7 @@ struct cluster_files {
     bool is_moving; /* queries wait for the end of the move */
     enum err
         move_err; /* the latest move has failed, and queries fail with this */
+    bool is_isolated; /* see file_list_is_isolated() */
     bool is_expiring, is_closing;
     uint64_t expire_ms; /* by the loop's clock */
     size_t pending;     /* operations for which file_list_close() waits */

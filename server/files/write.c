@@ -45,11 +45,17 @@ void file_list_explain_conflict(const char *name, const char *other,
                 shown.text, obstacle.text);
 }
 
+bool file_list_is_isolated(const struct cluster_files *f)
+{
+    return f->is_isolated;
+}
+
 static void on_committed(enum err e, void *arg)
 {
     struct write_request *w = arg;
     struct cluster_files *f = w->query.files;
 
+    f->is_isolated = w->query.responded == 0 && f->responders.permanent > 0;
     if (e == ERR_OK) {
         spread_entry(f, &w->write->entry);
         file_list_report_change(f, &w->write->entry);

@@ -306,7 +306,15 @@ void file_note_deletion(const struct cli *c, const json_t *old)
 void file_note_replacement(const struct cli *c, const json_t *item)
 {
     const json_t *old = json_object_get(item, "previous");
+    static bool is_isolation_noted;
 
+    if (api_flag(item, "isolated") && !is_isolation_noted) {
+        is_isolation_noted = true;
+        cli_note(c,
+                 "No other member responds, so only this node has what you "
+                 "have stored. It will replace any version that was written "
+                 "elsewhere until now; `firn ls --former` then lists those.");
+    }
     if (json_is_object(old) &&
         strcmp(api_str(old, "hash"), api_str(item, "hash")) != 0)
         note_undo(c, "Replaced", old);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/shell.h"
 #include "cli/client/failover.h"
@@ -181,6 +182,28 @@ static enum err store_paths(struct file_sending *s, struct errmsg *em)
                : e;
 }
 
+/* A path that is missing here may be the name of a stored file. */
+static void hint_at_ticket(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    for (size_t i = 0; i < opts_args(o); i++) {
+        const char *path = opts_arg(o, i);
+        json_auto_t *item = NULL;
+        path_auto_t p = {0};
+
+        if (access(path, F_OK) == 0 ||
+            file_name_fault(slice_of_string(path)) != NULL)
+            continue;
+        path_file(&p, path);
+        path_query(&p, "format", "entry");
+        item = api_hint(c, path_text(&p));
+        if (json_is_null(json_object_get(item, "path")))
+            err_append(em, "\nTo share the stored file, run `firn ticket %s`.",
+                       shell_word(path).text);
+        return;
+    }
+}
+
 static enum err add_paths(struct file_sending *s, struct exclude_list *excludes,
                           struct errmsg *em)
 {
@@ -193,6 +216,8 @@ static enum err add_paths(struct file_sending *s, struct exclude_list *excludes,
     if (paths != NULL)
         e = collection_read(s->c, s->o, paths, len, excludes, &s->upload, em);
     free(paths);
+    if (e == ERR_NOT_FOUND)
+        hint_at_ticket(s->c, s->o, em);
     if (e == ERR_OK)
         e = find_paths(s);
     s->step = check_path;

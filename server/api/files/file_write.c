@@ -63,7 +63,7 @@ struct file_write_job {
     struct file_item item;        /* as written */
     struct file_item previous;    /* after ERR_EXISTS, the foreign file */
     bool has_source, is_sequence; /* as the peers have reported it */
-    bool has_waited;
+    bool has_waited, is_isolated;
     enum err copies_err;
     size_t copies_confirmed, copies_needed;
 };
@@ -183,6 +183,7 @@ static void on_written(enum err e, const struct errmsg *em, void *arg)
         (void)job_check(
             job,
             etag_of(previous->kind != FILE_DELETED ? previous : NULL, etag));
+    w->is_isolated = file_list_is_isolated(job->daemon->files);
     file_item_set(&w->item, job->daemon, &w->put.entry);
     file_item_set(&w->previous, job->daemon, previous);
     if (e != ERR_OK || !wait_for_copies(w))
@@ -559,6 +560,8 @@ static void reply_written(struct call *c)
                  is_new ? json_null() : json_file_item(&w->previous));
     if (w->upload.then != NULL)
         v = json_put(v, "created", json_boolean(w->upload.added.created));
+    if (w->is_isolated)
+        v = json_put(v, "isolated", json_true());
     if (w->has_waited)
         v = json_put(v, "copies", json_u64(w->copies_confirmed));
     if (w->tar != NULL)

@@ -202,6 +202,7 @@ test('other commands take the name of a file that the node lacks', async () => {
 test('an unknown name gets a suggestion', async () => {
   await put(atlas, 'papers/2026/thesis.pdf', 'thesis');
   await birch.fails(['get', 'papers'], code.notFound, /beginning of names such as "papers\/2026\/thesis\.pdf".*`firn ls papers\/`/);
+  await birch.fails(['send', 'papers/2026/thesis.pdf'], code.notFound, /`firn ticket papers\/2026\/thesis\.pdf`/);
   await birch.fails(['get', 'Thesis.pdf'], code.notFound, /did you mean "papers\/2026\/thesis\.pdf"/);
   await birch.fails(['get', 'nothing'], code.notFound, /the cluster has no file with this name/);
   await birch.fails(['ls', 'nothing'], code.notFound, /No file or folder "nothing"/);
@@ -268,6 +269,7 @@ test('get writes no older version while the current one is unreachable', async (
   assert.equal(await atlas.output(['get', '--local', 'offline.txt', '-o', '-']), 'local');
   assert.match(await atlas.output(['ls', '--local']), /\toffline\.txt$/m);
   await atlas.succeed(['verify', 'offline.txt']);
+  assert.match((await atlas.succeed(['add', '--name', 'alone.txt', 'installed'], { cwd })).err, /No other member responds/);
   assert.ok((await atlas.succeed(['get', 'offline:1', '-o', '-'])).bytes.equals(image.bytes));
 
   await atlas.stop();
