@@ -54,7 +54,7 @@ diff -r "$name" "received/$name"
 
 if has_outsider 'A non-member downloads a shared file, but not after the share is revoked'; then
     random_file "$name.bin" 1
-    hash=$(here add -q "$name.bin")
+    hash=$(here add -q - <"$name.bin")
     undo here rm -f "$hash"
     undo outsider rm -f "$hash"
     ticket=$(here ticket "$hash")

@@ -40,7 +40,8 @@ prints true field in_order <pings
 check 'A node finds the member that has a file'
 size=4194304
 random_file "$name" 4
-hash=$(here add -q "$name")
+# Without a name, the content is a blob, of which the cluster makes no copy.
+hash=$(here add -q - <"$name")
 undo here rm -f "$hash"
 undo there rm -f "$hash"
 eventually shows "^$here_id.complete.$size" there providers "$hash"
@@ -74,5 +75,5 @@ holds "$(field bytes_fetched <transfer)" -le $((size - kept)) 'the fetched bytes
 
 check 'The copy passes verification, and equals the original'
 there verify "$hash"
-there get "$name" -o copy
+there get "$hash" -o copy
 cmp "$name" copy

@@ -20,6 +20,7 @@
 #include "server/api/files/file_fetch.h"
 #include "server/api/files/file_item.h"
 #include "server/api/folders/tar_upload.h"
+#include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/files/files.h"
@@ -42,6 +43,9 @@ struct file_write_job {
     bool only_own;
     uint64_t wait_ms; /* for the copies; 0: the request has none */
     struct copies_wait copies;
+    struct long_poll
+        poll; /* ends that wait early, as when the client has left */
+    bool is_waiting;
     enum wanted_kind kind;
     struct file_entry
         content; /* its hash is that of `hash=`, or of the collection of a tar */
@@ -141,7 +145,20 @@ static void on_copies(struct copies_wait *wait, enum err e)
         w->copies_confirmed = wait->waiter.confirmed;
         w->copies_needed = wait->waiter.needed;
     }
-    job_finish(&w->upload.job, ERR_OK);
+    if (!w->is_waiting)
+        return;
+    w->is_waiting = false;
+    long_poll_end(&w->poll, ERR_OK);
+}
+
+static void detach_from_copies(struct long_poll *p)
+{
+    struct file_write_job *w = LIST_ENTRY(p, struct file_write_job, poll);
+
+    if (!w->is_waiting)
+        return;
+    w->is_waiting = false;
+    file_copies_end_wait(&w->copies);
 }
 
 /* Returns false if the request does not wait. */
@@ -153,12 +170,13 @@ static bool wait_for_copies(struct file_write_job *w)
     if (copies == NULL || w->put.entry.kind == FILE_DELETED ||
         (w->wait_ms == 0 && !file_copies_must_wait(copies)))
         return false;
-    job_clear_timeout(job);
+    w->poll.wait_ms =
+        w->wait_ms != 0 ? w->wait_ms : COPIES_WAIT_MAX_S * UINT64_C(1000);
+    w->poll.detach = detach_from_copies;
     w->copies.done = on_copies;
-    file_copies_wait(copies, &w->put.entry,
-                     w->wait_ms != 0 ? w->wait_ms
-                                     : COPIES_WAIT_MAX_S * UINT64_C(1000),
-                     &w->copies);
+    w->is_waiting = true;
+    if (long_poll_start(&w->poll, job))
+        file_copies_wait(copies, &w->put.entry, w->poll.wait_ms, &w->copies);
     return true;
 }
 
@@ -578,7 +596,7 @@ static struct file_write_job *new_describe_job(struct call *c)
     struct file_write_job *w = new_job(c, describe_run);
 
     if (w != NULL)
-        w->upload.job.timeout_ms = 0;
+        long_poll_watch_client(&w->poll, c);
     return w;
 }
 
@@ -653,6 +671,7 @@ static void begin_body(struct call *c)
 
     if (w == NULL || !read_request(c, w))
         return;
+    long_poll_watch_client(&w->poll, c);
     w->upload.target.keep = STORE_KEEP_CACHE;
     w->upload.then = write_body;
 }

@@ -170,11 +170,14 @@ static void end_wait(struct copy_waiter *waiter, enum err e)
     w->done(w, e);
 }
 
+void file_copies_end_wait(struct copies_wait *w)
+{
+    end_wait(&w->waiter, w->waiter.is_stuck ? ERR_REFUSED : ERR_TIMEOUT);
+}
+
 static void on_wait_timeout(struct timer *t, void *arg)
 {
-    struct copy_waiter *waiter = arg;
-
-    end_wait(waiter, waiter->is_stuck ? ERR_REFUSED : ERR_TIMEOUT);
+    file_copies_end_wait(LIST_ENTRY(arg, struct copies_wait, waiter));
 }
 
 void file_copies_wait(struct file_copies *k, const struct file_entry *entry,

@@ -51,6 +51,8 @@ struct copies_wait {
 /* Wait until enough members confirm this entry, or a later one of its name. */
 void file_copies_wait(struct file_copies *k, const struct file_entry *entry,
                       uint64_t timeout_ms, struct copies_wait *w);
+/* End a running wait now, as its timeout would. `done` runs inside the call. */
+void file_copies_end_wait(struct copies_wait *w);
 /* Is this an ephemeral member, which usually disappears after its write? */
 bool file_copies_must_wait(const struct file_copies *k);
 

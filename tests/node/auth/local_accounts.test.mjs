@@ -71,8 +71,10 @@ async function fill(node) {
 async function stateOf(node) {
   const idsOf = async (path, field) => (await node.api('GET', path)).items.map((it) => it[field]);
   const { items } = await node.api('GET', '/audit?limit=1000');
+  // The node sets the tag of a base by itself, some time after that image has left its catalogue.
+  const tags = (await idsOf('/tags', 'name')).filter((name) => !name.startsWith('image-lease:'));
   return Promise.all([items.filter((it) => it.status < 400 && it.action !== 'logout').length,
-    idsOf('/tags', 'name'), idsOf('/images', 'hash'), idsOf('/docs', 'id'), idsOf('/tokens', 'name'),
+    tags, idsOf('/images', 'hash'), idsOf('/docs', 'id'), idsOf('/tokens', 'name'),
     idsOf('/users', 'name'), idsOf('/shares', 'id')]);
 }
 

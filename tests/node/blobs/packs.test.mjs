@@ -103,6 +103,8 @@ test('after pruning, a backup links the rewritten pack, which survives the datab
     for (const { hash } of kept) await node.api('PUT', `/tags/${hash}`, { json: { hash } });
     for (const { name } of (await node.api('GET', '/tags')).items)
       if (!kept.some(({ hash }) => hash === name)) await node.api('DELETE', `/tags/${name}`);
+    for (const { name, kind } of (await node.api('GET', '/files')).items)
+      if (kind === 'folder') await node.succeed(['rm', name]);
     await node.succeed(['prune', '--untagged']);
     await until('the space is reclaimed', async () =>
       (await sql(node, 'SELECT sum(bytes) FROM packs'))[0][0] < 2 * 30_000);

@@ -145,7 +145,7 @@ test('an invalid image is refused with a suggested fix', async () => {
   await refused(code.failed, /given as qcow2/, 'add', 'page:1', 'saved.qcow2');
   assert.match(hash, /^[0-9a-f]{64}$/);
   await refused(code.usage, /\. is a folder/, 'add', 'page:1', '.');
-  await refused(code.notFound, /there is no file none\.img, either locally or on the node/,
+  await refused(code.notFound, /there is no file none\.img, either locally or in the cluster/,
     'add', 'page:1', 'none.img');
   await refused(code.usage, /http or https/, 'add', 'page:1', 'ftp://origin.invalid/a.img');
   assert.doesNotMatch(await done('ls', '-q'), /page|layer/);
@@ -196,7 +196,7 @@ test('tags and files with a colon are found before images', async () => {
   await here.succeed(['get', 'alpine:3.9', '-o', 'image']);
   assert.ok(readFileSync(join(cwd, 'image')).equals(readFileSync(join(cwd, 'raw.img'))));
   const plain = await here.fails(['get', 'alpine'], code.notFound,
-    /neither this node nor a connected member has a file with this name/);
+    /the cluster has no file with this name/);
   for (const word of ['nowhere:1', 'http://a/b'])
     assert.equal((await here.cli(['get', word])).err, plain.err.replace('alpine', word));
 });

@@ -19,7 +19,7 @@ const secret = 'nodes.test';
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex');
 
 const named = (t, name, options = {}) =>
-  Firnd.start(t, { cluster: secret, ...options, args: [`--node.name=${name}`] });
+  Firnd.start(t, { cluster: secret, ...options, args: [`--node.name=${name}`, '--files.copies=1'] });
 
 const names = async (node) =>
   (await node.api('GET', '/nodes')).items.map(({ name }) => name).sort();

@@ -192,7 +192,7 @@ describe('copies of files', { concurrency: 3, skip }, () => {
   });
 
   test('members with only a secret make copies, within their speed limits', async (t) => {
-    const [a, b] = await startWithSecret(t, 'a', 'b');
+    const [a, b] = await startWithSecret(t, { name: 'a', copies: 2 }, { name: 'b', copies: 2 });
     await a.connect(b.peer);
     await untilLinked(a, b);
     assert.equal((await put(a, 'first', 'bytes', 'wait=30')).copies, 2);

@@ -52,6 +52,7 @@ function table() {
     poll('getConfigRollout', '/configs/site/rollout'),
     poll('getConfiguration', '/configs/site?after=1'),
     poll('publishConfiguration', '/configs/site?kind=file', { method: 'PUT', body: content }),
+    poll('putFile', '/files/slow', { method: 'PUT', body: content }),
     write('rollBackConfiguration', 'POST', '/configs/site/rollback', { revision: 1 }),
     write('patchConfigRollout', 'PATCH', '/configs/site/rollout', {}),
     write('putImageRollout', 'PUT', '/images/web/stable/rollout', { where: {} }),
@@ -249,7 +250,8 @@ test('a node reports that it is cut off, and then that it is current', { skip },
   const late = openAll(t, table().filter(isStream), { query: { status: true } });
   await untilAll('new streams are stale', late, (w) => w.text.includes('event: status\ndata: {"code":"no_majority"}'));
   const polls = openAll(t, unaware, knowing('no_majority'));
-  assertAll(writes, (w) => !w.hasEnded || w.code === 'no_majority');
+  // A wait for copies may give up before the node has noticed the lost majority.
+  assertAll(writes, (w) => !w.hasEnded || w.code === 'no_majority' || w.text.includes('copies_refused'));
 
   heal();
   await untilAll('all are current', [...streams, ...polls, ...onConsumer], (w) => codeOf(w) === 'current');

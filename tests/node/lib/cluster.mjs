@@ -16,11 +16,14 @@ export const startNodes = (scope, names, options) =>
   Promise.all([...names].map((name) => startNode(scope, { name, ...options })));
 
 /** Start nodes that share a new `cluster.secret`, without connecting them. Each of `nodes` is a
- * name, or options for startNode(). */
+ * name, or options for startNode(). Unless the options have `copies`, only its writer keeps a file, so that
+ * no copy races with the transfers of a test. */
 export function startWithSecret(scope, ...nodes) {
   const cluster = randomUUID();
-  return Promise.all(nodes.map((own) =>
-    startNode(scope, { cluster, ...typeof own === 'string' ? { name: own } : own })));
+  return Promise.all(nodes.map((own) => {
+    const { copies = 1, env, ...options } = typeof own === 'string' ? { name: own } : own;
+    return startNode(scope, { cluster, env: { FIRN_FILES_COPIES: String(copies), ...env }, ...options });
+  }));
 }
 
 export const clusterOf = (node) => node.api('GET', '/cluster');

@@ -156,10 +156,10 @@ test('each message that a member counts as sent is counted as received by the ot
   await untilLinked(a, b);
   const counts = async (node, direction) => Object.fromEntries(
     (await node.api('GET', '/diag/services')).items.map((type) => [type.name, type[direction]]));
-  const { hash } = await b.addBytes(pattern(1000), { tag: 'wanted' });
+  const { hash } = await b.addBytes(pattern(1000));
   await a.api('POST', `/peers/${b.id}/ping`, { json: { count: 3 } });
   await a.api('GET', `/blobs/${hash}/providers`);
-  await a.succeed(['get', 'wanted', '-o', `${tempDir(t)}/wanted`]);
+  await a.succeed(['get', hash, '-o', `${tempDir(t)}/wanted`]);
   await b.succeed(['cluster', 'invite', '--reusable']);
 
   for (const [from, to, types] of [[a, b, 'ping have_ask find'], [b, a, 'pong have found announce']]) {

@@ -154,10 +154,11 @@ for (const [protocol, ...args] of [
   });
 }
 
+/** The copies of a deleted file remain as cache, which no script has to remove. */
 const inventory = (nodes) => Promise.all(nodes.flatMap((node) =>
-  ['blobs', 'tags', 'docs', 'images', 'shares', 'tokens', 'cluster/kv?consistency=local&prefix=acceptance']
+  ['files', 'files?here=true', 'tags', 'docs', 'images', 'shares', 'tokens', 'cluster/kv?consistency=local&prefix=acceptance']
     .map(async (list) => (await node.api('GET', `/${list}`)).items
-      .map((item) => item.name ?? item.key ?? item.hash ?? item.id))));
+      .filter((item) => !item.cached).map((item) => item.name ?? item.key ?? item.hash ?? item.id))));
 
 /** Run `work`, which must leave `nodes` and the temporary folder as they were. */
 async function leavesNothing(work, nodes = members) {
