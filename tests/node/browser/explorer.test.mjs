@@ -16,6 +16,8 @@ import { STEP_MS, until } from '../lib/wait.mjs';
 
 test('the API explorer', { skip: missing || hostsMissing }, async (t) => {
   const { members: [atlas, birch] } = await Deployment.start(t, { consumers: [] });
+  // A copy would arrive before the transfer that a test starts.
+  await atlas.quiet('config', 'set', '--all', 'files.copies=1');
   const context = await openContext(t, await openBrowser(t),
     { ignoreHTTPSErrors: true, viewport: { width: 1440, height: 860 }, permissions: ['clipboard-read', 'clipboard-write'] });
   const page = await openPage(context, `${atlas.remoteUrl}/#/api`, PASSWORD);

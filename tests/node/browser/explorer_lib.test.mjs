@@ -24,9 +24,9 @@ function requestWith(id, given, draft) {
   return requestOf(byId(id), values, { ...draftOf(byId(id)), ...draft });
 }
 
-test('all operations are listed, and blobs, documents, transfers and peers come first', () => {
+test('all operations are listed, and files, blobs, documents, transfers and peers come first', () => {
   assert.deepEqual(operations.map(({ id }) => id).sort(), listed().map(({ id }) => id).sort());
-  assert.deepEqual(groups.slice(0, 4).map(({ title }) => title), ['Blobs', 'Documents', 'Transfers', 'Peers']);
+  assert.deepEqual(groups.slice(0, 5).map(({ title }) => title), ['Files', 'Blobs', 'Documents', 'Transfers', 'Peers']);
   assert.deepEqual(['deleteBlob', 'pruneStorage', 'addBlob'].map((id) => byId(id).isDestructive), [true, true, false]);
 });
 

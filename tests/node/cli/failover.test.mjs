@@ -50,7 +50,7 @@ test('several members in one URL', async (t) => {
   for (const node of [a, b, c]) await until('the node has receipts', () => headerOf(node, 'x-firn-idempotent'));
 
   function newFile(size = 4096) {
-    const file = join(tempDir(t), 'content');
+    const file = join(tempDir(t), `content-${randomBytes(4).toString('hex')}`);
     writeFileSync(file, randomBytes(size));
     return file;
   }

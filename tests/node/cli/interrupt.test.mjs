@@ -16,7 +16,7 @@ import { until } from '../lib/wait.mjs';
 const SIZE = 8 << 20;
 
 test('Ctrl-C during a download', async (t) => {
-  const [source, node] = await Promise.all(['atlas', 'birch'].map((name) => startNode(t, { name })));
+  const [source, node] = await Promise.all(['atlas', 'birch'].map((name) => startNode(t, { name, args: ['--files.copies=1'] })));
   await formCluster([source, node]);
   await source.succeed(['limits', '--upload', '100kB/s']);
   source.cliOptions = { env: { FIRN_DATA_DIR: source.dir } }; // the login for --node

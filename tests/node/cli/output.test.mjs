@@ -166,7 +166,7 @@ test('files, tickets and collections of a real node', async (t) => {
       [['get', blob, '--out=x'], 'did you mean --output?'],
       [['get', blob, 'copy'], 'To write to a file: -o copy'],
       [['get', blob.slice(1)], 'a hash has 64 digits, but this one has 63'],
-      [['get', 'name'], 'To get it from another node, run `firn send` on that node'],
+      [['get', 'name'], 'To get one from a node outside the cluster, run `firn send` on that node'],
       [['tag', blob, 'name'], 'the name comes first: firn tag name HASH'],
       [['tag', 'name', 'nonsense'], 'firn: tag name: No file or folder "nonsense" on this node.'],
       [['connect', stranger], "the peer's address with `firn connect ID@IP:PORT`"],

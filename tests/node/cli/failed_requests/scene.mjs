@@ -44,7 +44,8 @@ export class Scene extends Scope {
 
   /** `$name` becomes the node's id, and `$name_address` its "ID@IP:PORT". */
   async start(name, args) {
-    const node = await startNode(this, { name, args, cores: 1 });
+    // A copy of a file would appear as an effect of the command.
+    const node = await startNode(this, { name, args, cores: 1, env: { FIRN_FILES_COPIES: '1' } });
     this.after(() => node.kill9());
     this.nodes[name] = node;
     Object.assign(this.values, { [name]: node.id, [`${name}_address`]: node.peer });
