@@ -168,7 +168,7 @@ test('files, tickets and collections of a real node', async (t) => {
       [['get', blob.slice(1)], 'a hash has 64 digits, but this one has 63'],
       [['get', 'name'], 'To get one from a node outside the cluster, run `firn send` on that node'],
       [['tag', blob, 'name'], 'the name comes first: firn tag name HASH'],
-      [['tag', 'name', 'nonsense'], 'firn: tag name: No file or folder "nonsense" on this node.'],
+      [['tag', 'name', 'nonsense'], 'firn: tag name: No file or folder "nonsense".'],
       [['connect', stranger], "the peer's address with `firn connect ID@IP:PORT`"],
       [['connect', '127.0.0.1:1'], 'before it: ID@127.0.0.1:1'],
       [['events', '--since', 'x'], "the value must be an event id.\n +Correct the command"],
