@@ -250,6 +250,8 @@ test('doctor, the page, the gauge and the route report the same findings',
   await atlas.api('PUT', '/images/twice/1', { body: pattern(1000) });
   await cedar.api('POST', '/p2p/start');
   await until('the conflict is known', async () => (await atlas.api('GET', '/images/twice/1')).conflict);
+  // A single replica could be due on the member that stops, and the drain would wait for that copy.
+  await atlas.api('PUT', '/images/twice/1/placement', { json: { replicas: 3 } });
   await atlas.api('PUT', '/images/guarded/1', { body: pattern(7000) });
   await atlas.quiet('images', 'promote', 'guarded:1', 'stable');
   await atlas.quiet('images', 'rollout', 'guarded:stable', '--where', 'role=web');

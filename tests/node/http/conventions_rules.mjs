@@ -253,8 +253,11 @@ export const rules = {
     applies: (op) => timeParameters(op).length > 0,
     async check(trial) {
       for (const { name } of timeParameters(trial.op)) {
-        const hasItems = async (time) =>
-          (await trial.accepts({ query: { [name]: time } })).body.items.length > 0;
+        const hasItems = async (time) => {
+          const { items } = (await trial.accepts({ query: { [name]: time } })).body;
+          assert.ok(items, 'the response is a list');
+          return items.length > 0;
+        };
         const times = [Date.now() - DAY_MS, Date.now() + DAY_MS];
         const expected = /until|before/.test(name) ? [false, true] : [true, false];
         for (const form of [(ms) => new Date(ms).toISOString(), String])

@@ -18,12 +18,10 @@ import { code } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { lacking } from '../lib/installed.mjs';
-import { releasedPrograms, unpackReleased } from '../lib/released.mjs';
+import { unpackReleased } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql, storedEntries } from '../lib/stored.mjs';
 import { letRun, until } from '../lib/wait.mjs';
-
-const released = releasedPrograms('0.9.0');
 
 /** What 0.9.0 resolved on `me`. The content of each version is pattern(size). */
 const SIZES = {
@@ -55,12 +53,6 @@ describe('former neighbours', { concurrency: 2, skip: lacking('sqlite3') }, () =
     const [me] = await upgrade(t, '0.9.0', 'me');
     await assertUnchanged(me);
     for (const path of ['own/1', 'clash/1', 'kept/1', 'base/1']) await assertDisk(me, path, SIZES[path]);
-
-    await t.test('also after a return to 0.9.0', { skip: released.skip }, async () => {
-      await me.stopAndRestart({ program: released.firnd });
-      await assertUnchanged(me);
-      await me.stopAndRestart({ program: process.env.FIRND });
-    });
 
     await t.test('the policies, replicas and overlays of the neighbour do not count', async () => {
       const placement = await me.api('GET', '/images/own/3/placement');

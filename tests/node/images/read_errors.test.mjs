@@ -199,6 +199,7 @@ for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}
     const [emptiest, other] = [await addPack(8), await addPack(4)];
     await breakWhileStopped([emptiest.kept], 15_000);
     for (const { folder } of [emptiest, other]) await host.succeed(['rm', folder]);
+    await host.succeed(['prune']);
     await until('the other pack is reclaimed', () => !listPacks().includes(other.name));
     assert.ok(listPacks().includes(emptiest.name));
     await disk.restoreSectors();
