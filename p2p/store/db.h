@@ -101,7 +101,7 @@ struct store;
       "ORDER BY former, uses, used_ms, hash LIMIT ?4")                         \
     X(ROW_LAST_USE,                                                            \
       "SELECT used_ms FROM blobs INDEXED BY blobs_cached WHERE owner = 3 "     \
-      "AND former = 0 AND used_ms <= ?1 AND (ifnull(content, -1) < 0 OR "      \
+      "AND former = ?2 AND used_ms <= ?1 AND (ifnull(content, -1) < 0 OR "     \
       "EXISTS (SELECT 1 FROM children WHERE parent = hash)) "                  \
       "ORDER BY used_ms DESC LIMIT 1")                                         \
     X(CHILD_ADD, "INSERT OR IGNORE INTO children (parent, child) "             \

@@ -63,14 +63,21 @@ static void end_round(struct trim *t)
 
 /* ---- on the store thread --------------------------------------------------*/
 
+/* The index has two runs that are ordered by use: the former versions of files, and all others. */
 static enum err find_last_use(struct trim *t, struct db *db)
 {
-    sqlite3_stmt *st = db_stmt(db, DB_ROW_LAST_USE);
     enum err e = ERR_OK;
 
-    db_bind_u64(st, 1, t->now_ms);
-    t->last_ms = db_next(db, st, &e) ? db_column_u64(st, 0) : 0;
-    sqlite3_reset(st);
+    t->last_ms = 0;
+    for (unsigned is_former = 0; is_former <= 1 && e == ERR_OK; is_former++) {
+        sqlite3_stmt *st = db_stmt(db, DB_ROW_LAST_USE);
+
+        db_bind_u64(st, 1, t->now_ms);
+        db_bind_u64(st, 2, is_former);
+        if (db_next(db, st, &e))
+            t->last_ms = max_u64(t->last_ms, db_column_u64(st, 0));
+        sqlite3_reset(st);
+    }
     return e;
 }
 
