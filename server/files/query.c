@@ -298,6 +298,14 @@ static enum err check_role(struct list_query *q)
     return ERR_ACCESS;
 }
 
+/* A consumer has no list. A write reads the entry in its own transaction, and selects it beforehand only
+ * to compare it with those of other members. */
+static bool needs_selection(const struct list_query *q)
+{
+    return !file_list_is_consumer(q->files) &&
+           (q->purpose != QUERY_WRITE || node_has_cluster(q->files->node));
+}
+
 static void begin_query(struct list_query *q)
 {
     struct cluster_files *f = q->files;
@@ -317,7 +325,7 @@ static void begin_query(struct list_query *q)
     q->select = (struct file_select){
         .selectors = &q->selector, .selections = &q->merged, .len = 1};
     e = check_role(q);
-    if (e != ERR_OK || file_list_is_consumer(f))
+    if (e != ERR_OK || !needs_selection(q))
         on_selected(e, q);
     else
         store_files_select(f->node->store, &q->select, on_selected, q);

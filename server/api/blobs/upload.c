@@ -101,7 +101,7 @@ static void add_done(enum err e, const struct store_added *added, void *arg)
     if (e == ERR_OK && u->then != NULL && job_is_open(&u->job))
         u->then(u);
     else if (e == ERR_OK && job_is_open(&u->job))
-        tag_rules_write_upload(u->job.daemon, &u->target, &u->added.hash,
+        tag_rules_write_upload(u->job.daemon, &u->target, &u->added,
                                tag_rules_finish_job, u);
     else
         upload_finish_job(&u->job, e);

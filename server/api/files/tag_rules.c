@@ -222,7 +222,7 @@ static void on_described(enum err e, void *arg)
     }
     if (*file_name == '\0')
         memcpy(file_name, w->content.name, sizeof w->content.name);
-    if (*file_name == '\0')
+    if (*file_name == '\0' && !w->content.is_new_blob)
         store_stat(w->daemon->node->store, &w->content.tag.hash, on_names, w);
     else
         write_next(w);
@@ -252,6 +252,12 @@ void tag_rules_write(struct daemon *d, const struct labelled_content *content,
     w->put.test = test_is_outdated;
     w->put.keeps_tag = true;
     w->ended = on_written;
+    if (content->is_new_blob) {
+        w->described.kind = FILE_PLAIN;
+        w->described.size = content->size;
+        on_described(ERR_OK, w);
+        return;
+    }
     file_describe(d->node->store, &w->described,
                   tag->is_sequence ? DESCRIBE_COLLECTION : DESCRIBE_BLOB,
                   on_described, w);
@@ -259,10 +265,12 @@ void tag_rules_write(struct daemon *d, const struct labelled_content *content,
 
 void tag_rules_write_upload(struct daemon *d,
                             const struct upload_target *target,
-                            const struct hash *h, file_list_done_fn *done,
-                            void *arg)
+                            const struct store_added *added,
+                            file_list_done_fn *done, void *arg)
 {
-    struct labelled_content content = {.tag.hash = *h};
+    struct labelled_content content = {.tag.hash = added->hash,
+                                       .is_new_blob = added->created,
+                                       .size = added->size};
 
     if (target->keep != STORE_KEEP_CACHE) {
         memcpy(content.tag.name, target->tag, sizeof content.tag.name);

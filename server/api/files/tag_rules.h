@@ -21,6 +21,9 @@ struct labelled_content {
     char name[STORE_NAME_MAX + 1]; /* "": none */
     /* What another member has written after this time stays current; wall clock; 0: no such time. */
     uint64_t requested_ms;
+    /* The request has created this plain blob of `size` bytes, so the store has nothing to add. */
+    bool is_new_blob;
+    uint64_t size;
 };
 
 /* Rule 1, for the tag and for the name. `content` is copied. It is no error that nothing is written
@@ -31,11 +34,11 @@ struct labelled_content {
 void tag_rules_write(struct daemon *d, const struct labelled_content *content,
                      file_list_done_fn *done, void *arg);
 
-/* The same for the blob `h` of an upload. A cached upload writes no file. */
+/* The same for the blob of an upload. A cached upload writes no file. */
 void tag_rules_write_upload(struct daemon *d,
                             const struct upload_target *target,
-                            const struct hash *h, file_list_done_fn *done,
-                            void *arg);
+                            const struct store_added *added,
+                            file_list_done_fn *done, void *arg);
 
 /* For transfers_on_labelled(), whose `arg` is the daemon. */
 transfers_labelled_fn tag_rules_write_transfer;

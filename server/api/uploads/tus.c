@@ -127,7 +127,8 @@ static void write_files(struct upload_request *r)
 {
     struct tus_job *j = r->arg;
 
-    tag_rules_write_upload(j->job.daemon, &r->target, &r->state.hash,
+    tag_rules_write_upload(j->job.daemon, &r->target,
+                           &(struct store_added){.hash = r->state.hash},
                            on_files_written, j);
 }
 
