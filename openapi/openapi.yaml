@@ -10214,12 +10214,6 @@ components:
       properties:
         count: {type: integer, format: int64, minimum: 0}
         names: {type: array, maxItems: 3, items: {type: string}}
-    NameOwner:
-      type: object
-      required: [id, name]
-      properties:
-        id: {$ref: "#/components/schemas/NodeId"}
-        name: {type: string, description: Empty if unknown.}
     Match:
       type: object
       required: [hash, format, size, state, held_bytes, tags, names, added]

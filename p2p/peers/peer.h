@@ -128,6 +128,7 @@ struct peer {
     bool is_temporary;  /* it is connected for a single use, not by the mesh */
     bool was_dialled;   /* we opened the present connection */
     struct addr remote; /* CONNECTED: its address */
+    uint64_t session;   /* identifies its process; from HELLO */
     bool has_observed;
     struct addr observed; /* our address as the peer sees it */
     int reputation;
@@ -145,9 +146,8 @@ struct peer {
     /* Private to the core. */
     struct backoff backoff;
     struct list node;
-    uint64_t conn;    /* number of the control connection; 0: none */
-    uint64_t session; /* of its process, from HELLO */
-    bool is_lost;     /* the next connection counts as a reconnect */
+    uint64_t conn; /* number of the control connection; 0: none */
+    bool is_lost;  /* the next connection counts as a reconnect */
 };
 
 /* Add an address. At a limit it replaces an old one of the least reliable

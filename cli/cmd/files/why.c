@@ -66,8 +66,7 @@ void why_note_name_limit(const struct cli *c, size_t count)
     enum { NAMES_LISTED = 64 }; /* FileNames in openapi.yaml */
 
     if (count >= NAMES_LISTED)
-        cli_note(c, "Only %d names of a file are listed.",
-                 NAMES_LISTED);
+        cli_note(c, "Only %d names of a file are listed.", NAMES_LISTED);
 }
 
 static size_t count_name_holds(const json_t *response, const char *hash)

@@ -150,7 +150,6 @@ declare namespace Rest {
   type KeysCopy = { "id": NodeId; "name": string; "revision": number };
   type Site = { "name": string; "members": number; "voters": number; "loses_majority": boolean; "lost_images": SiteContent; "lost_configs": SiteContent };
   type SiteContent = { "count": number; "names": (string)[] };
-  type NameOwner = { "id": NodeId; "name": string };
   type Match = { "hash": Hash; "format": Format; "size": number | null; "state": "complete" | "partial" | "absent"; "held_bytes": Bytes; "allocated_bytes"?: Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time | null; "peers"?: (string)[] };
   type Collection = { "hash": Hash; "names": FileNames; "tags": (TagName)[]; "files": number; "bytes": number | null; "added": Time };
   type EntryKind = "file" | "folder" | "link";
