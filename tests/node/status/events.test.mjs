@@ -56,15 +56,15 @@ test('a listener hears in order', async () => {
   const s = await Stream.open(node, '/events');
   const begin = performance.now();
   const added = await node.addBytes(pattern(1001), { tag: 'ev' });
-  const events = await s.wait(2);
+  const events = await s.wait(3);
   record('upload until its events arrive, ms', performance.now() - begin);
-  assert.deepEqual(events.map((e) => e.type).sort(), ['blob_added', 'tag']);
+  assert.deepEqual(events.map((e) => e.type).sort(), ['blob_added', 'file', 'tag']);
   for (const e of events) assert.equal(e.data.hash, added.hash);
   const numbers = events.map((e) => Number(e.id.split('-')[1]));
-  assert.equal(numbers[1], numbers[0] + 1);
+  assert.deepEqual(numbers, [0, 1, 2].map((i) => numbers[0] + i));
   await node.remove(added.hash, { force: true });
-  const types = (await s.wait(4)).slice(2).map((e) => e.type).sort();
-  assert.deepEqual(types, ['blob_removed', 'tag']);
+  const types = (await s.wait(6)).slice(3).map((e) => e.type).sort();
+  assert.deepEqual(types, ['blob_removed', 'file', 'tag']);
   s.close();
 });
 
