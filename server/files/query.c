@@ -302,8 +302,13 @@ static enum err check_role(struct list_query *q)
  * to compare it with those of other members. */
 static bool needs_selection(const struct list_query *q)
 {
-    return !file_list_is_consumer(q->files) &&
-           (q->purpose != QUERY_WRITE || node_has_cluster(q->files->node));
+    struct cluster_files *f = q->files;
+
+    if (file_list_is_consumer(f))
+        return false;
+    return q->purpose != QUERY_WRITE ||
+           responders_choose_targets(f) != ERR_OK ||
+           f->responders.targets.len > 0 || f->responders.permanent > 0;
 }
 
 static void begin_query(struct list_query *q)

@@ -27,7 +27,7 @@ struct list_query {
     void (*done)(struct list_query *q, enum err e);
 
     /* The results, until the next start. `merged` may have entries after its end. It is empty for a
-     * write without a cluster. */
+     * write without other members. */
     struct file_selection merged;
     size_t unheard;   /* see struct file_found */
     bool is_unstored; /* this node could not store a newer entry */
