@@ -9,6 +9,8 @@
 #include "store/store_int.h"
 
 #define GROUP_MAX (PACK_MAX_BYTES / (PACK_HEADER + STORE_BATCH_BLOB_MAX))
+#define GROUP_EARLY                                                            \
+    16 /* adds that need not wait for the commit of the previous group */
 
 _Static_assert(GROUP_MAX <= PACK_INPUTS_MAX, "one call appends a group");
 
@@ -62,6 +64,8 @@ static void end_group(struct job *j)
 {
     const struct add_group *g = to_group(j);
 
+    j->store->add_queue.groups--;
+    start_turns(j->store);
     for (size_t i = 0; i < g->len && j->err == ERR_OK; i++)
         g->adds[i]->packed(g->adds[i]->job);
     job_sync(j, settle_group, group_settled);
@@ -102,6 +106,7 @@ static enum err write_group_pack(struct job *j)
 
 static struct queued_add *pop_add(struct add_queue *q)
 {
+    q->waiting_len--;
     return LIST_ENTRY(list_pop_front(&q->waiting), struct queued_add, node);
 }
 
@@ -122,14 +127,21 @@ static void start_turn(struct store *s)
     while (g->len < GROUP_MAX && !list_is_empty(&q->waiting))
         g->adds[g->len++] = pop_add(q);
     q->writing += g->len;
+    q->groups++;
     job_init(&g->job, s);
     job_sync(&g->job, write_group_pack, group_flushed);
 }
 
+/* An uncommitted group shows that many clients are writing, so a short queue will grow. */
+static bool may_start_turn(const struct add_queue *q)
+{
+    return q->writing < FLUSHERS &&
+           q->waiting_len >= (q->groups > 0 ? GROUP_EARLY : 1);
+}
+
 static void start_turns(struct store *s)
 {
-    while (s->add_queue.writing < FLUSHERS &&
-           !list_is_empty(&s->add_queue.waiting))
+    while (may_start_turn(&s->add_queue))
         start_turn(s);
 }
 
@@ -140,6 +152,7 @@ void add_queue_push(struct queued_add *a)
     assert(a->job->has_gate && a->input.size > STORE_INLINE_MAX &&
            a->input.size <= STORE_BATCH_BLOB_MAX);
     list_push_back(&s->add_queue.waiting, &a->node);
+    s->add_queue.waiting_len++;
     start_turns(s);
 }
 

@@ -3,7 +3,8 @@
  * An add writes its own files if a flusher is free for it, so a lone client never waits, and
  * creates no packs. Further adds wait in the queue. When the next turn comes, all of them are
  * written into one pack, and committed together. If that fails, each add writes its own files, and
- * thus gets its own result.
+ * thus gets its own result. Until that commit, a few later adds wait too, because files of their own
+ * would cost several times as much as a place in the next pack.
  *
  * Thread: the loop, unless a field says otherwise. */
 #pragma once
@@ -16,7 +17,9 @@
 
 struct add_queue {
     struct list waiting; /* struct queued_add, in order of arrival */
-    size_t writing;      /* adds whose files or pack are being written */
+    size_t waiting_len;
+    size_t writing; /* adds whose files or pack are being written */
+    size_t groups;  /* packs that are being written or committed */
 };
 
 /* The add holds the gate of its blob, which has no row. */

@@ -34,15 +34,6 @@ static void start_add(struct fixture *f, const struct batch *b, size_t i)
     store_add_finish(add, &item->hash, tag, got_added, &answers[i]);
 }
 
-static size_t count_waiting(const struct fixture *f)
-{
-    size_t len = 0;
-
-    LIST_FOREACH (it, next, &f->store->add_queue.waiting)
-        len++;
-    return len;
-}
-
 /* Start the adds while all flushers appear busy, and wait until `distinct` of them are queued. */
 static void queue_adds(struct fixture *f, const struct batch *b,
                        size_t distinct)
@@ -50,7 +41,7 @@ static void queue_adds(struct fixture *f, const struct batch *b,
     f->store->add_queue.writing += FLUSHERS;
     for (size_t i = 0; i < b->len; i++)
         start_add(f, b, i);
-    WAIT_UNTIL(f, count_waiting(f) == distinct);
+    WAIT_UNTIL(f, f->store->add_queue.waiting_len == distinct);
 }
 
 static void finish_adds(struct fixture *f, const struct batch *b)
@@ -118,6 +109,40 @@ TEST(add_queue, waiting_adds_share_a_pack_that_survives_a_power_cut)
             check_stored(&f, &b, i);
         fixture_close(&f);
     }
+    batch_clear(&b);
+}
+
+/* The lock on the database keeps the first group from committing. */
+TEST(add_queue, adds_that_arrive_during_a_commit_share_the_next_pack)
+{
+    struct fixture f;
+    struct batch b, first;
+    struct add_queue *q;
+    sqlite3 *db;
+
+    open_store(&f);
+    q = &f.store->add_queue;
+    batch_make(&b, ADDS, SIZE, 1);
+    first = b;
+    first.len = ADDS / 2;
+    queue_adds(&f, &first, first.len);
+    CHECK(sqlite3_open(f.store->db_file, &db) == SQLITE_OK);
+    sqlite3_busy_timeout(db, 60000);
+    CHECK(sqlite3_exec(db, "BEGIN IMMEDIATE", NULL, NULL, NULL) == SQLITE_OK);
+    for (int i = 0; i < FLUSHERS; i++)
+        add_queue_end_turn(f.store);
+    WAIT_UNTIL(&f, q->writing == 0);
+    for (size_t i = first.len; i < ADDS; i++)
+        start_add(&f, &b, i);
+    WAIT_UNTIL(&f, q->waiting_len == ADDS - first.len || q->writing > 0);
+    sqlite3_close(db);
+    for (size_t i = 0; i < ADDS; i++) {
+        wait_for(&f, &answers[i]);
+        check_stored(&f, &b, i);
+    }
+    CHECK_EQ_U64(find_packs(f.dir).len, 2);
+    CHECK_EQ_U64(count_files(&f, "blobs"), 2);
+    fixture_close(&f);
     batch_clear(&b);
 }
 
