@@ -9,8 +9,8 @@
 #include "store/store_int.h"
 
 #define GROUP_MAX (PACK_MAX_BYTES / (PACK_HEADER + STORE_BATCH_BLOB_MAX))
-#define GROUP_EARLY                                                            \
-    16 /* adds that need not wait for the commit of the previous group */
+/* This many adds need not wait for the commit of the previous group. */
+#define GROUP_EARLY 16
 
 _Static_assert(GROUP_MAX <= PACK_INPUTS_MAX, "one call appends a group");
 
