@@ -19,9 +19,6 @@
 
 /* A full member sends a query to about this many of its leaves at first. */
 #define ASKED_LEAVES 4
-/* With more leaves, it does not announce smaller blobs to them. Most of these are reports of other
- * leaves, and a query finds the rest. */
-#define LEAF_ANNOUNCE_BYTES (64u << 10)
 
 /* ---- limits -------------------------------------------------------------*/
 
@@ -112,6 +109,14 @@ static enum err read_error(struct core *c, struct core_conn *conn,
 
 /* ---- which peer has which blob ------------------------------------------*/
 
+static bool is_wanted_by_leaves(const struct core *c, const struct hash *h)
+{
+    for (size_t i = 0; i < LEAF_WANTS_MAX; i++)
+        if (hash_equal(&c->leaf_wants[i], h))
+            return true;
+    return false;
+}
+
 static enum err read_have_ask(struct core *c, struct core_conn *conn,
                               const struct node_frame *f)
 {
@@ -122,6 +127,10 @@ static enum err read_have_ask(struct core *c, struct core_conn *conn,
 
     if (e != ERR_OK)
         return e;
+    /* A transfer asks for one blob. A longer question is for a list, and nothing waits after it. */
+    if (conn->peer->is_own_leaf && len == 1 &&
+        !is_wanted_by_leaves(c, c->hashes))
+        c->leaf_wants[c->leaf_wants_added++ % LEAF_WANTS_MAX] = c->hashes[0];
     a = core_act(c, CORE_DO_HAVE, &conn->peer->p.id);
     if (a == NULL)
         return ERR_OK;
@@ -278,26 +287,27 @@ void core_on_ask_have(struct core *c, const struct core_event *e)
         core_begin_lookup(c, e);
 }
 
+/* Leaves hear only of blobs that one of them has asked for, so that their traffic does not grow with
+ * what the members store. A transfer repeats its question, and finds what was not announced. */
 static void send_announce(struct core *c, const struct node_have *haves,
                           size_t len)
 {
-    bool has_many_leaves = core_count_leaves(c) > ASKED_LEAVES;
-    struct node_have large[NODE_LIST_MAX];
-    size_t large_len = 0;
+    struct node_have wanted[NODE_LIST_MAX];
+    size_t wanted_len = 0;
 
-    for (size_t i = 0; i < len; i++)
-        if (haves[i].size >= LEAF_ANNOUNCE_BYTES)
-            large[large_len++] = haves[i];
+    for (size_t i = 0; i < len && c->leaf_wants_added > 0; i++)
+        if (is_wanted_by_leaves(c, &haves[i].hash))
+            wanted[wanted_len++] = haves[i];
     LIST_FOREACH (it, tmp, &c->links) {
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
-        bool is_filtered = has_many_leaves && conn->peer->is_own_leaf;
-        size_t n = is_filtered ? large_len : len;
+        bool is_filtered = conn->peer->is_own_leaf;
+        size_t n = is_filtered ? wanted_len : len;
         size_t begin = core_begin(c);
 
         if (n > 0 && core_may(c, conn, PEER_SEES_HASHES))
             core_send(c, conn, begin,
                       node_write_announce(&c->out->bytes,
-                                          is_filtered ? large : haves, n));
+                                          is_filtered ? wanted : haves, n));
     }
 }
 

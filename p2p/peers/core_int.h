@@ -43,6 +43,7 @@
 #define CORE_ASK_WINDOW 40
 #define CORE_ASKS_MAX RECORDS_MAX
 #define CORE_OWN_ADDRS RECORD_MAX_ADDRS
+#define LEAF_WANTS_MAX 128
 
 struct core_conn {
     uint64_t number;
@@ -245,6 +246,9 @@ struct core {
     struct holders *holders;
     struct list requests;
     size_t requests_len;
+    /* A ring of the blobs that this node's leaves have asked for most recently. */
+    struct hash leaf_wants[LEAF_WANTS_MAX];
+    uint64_t leaf_wants_added;
     struct hash hashes[NODE_LIST_MAX];
     struct node_have haves[NODE_LIST_MAX];
     struct node_match matches[NODE_MATCHES_MAX];

@@ -573,23 +573,41 @@ static uint64_t received_from(const struct world *w, size_t first,
     return n;
 }
 
+/* Returns how many announcements the leaves of a fleet(3) have received by then. */
+static uint64_t announce(struct world *w, const struct hash *hash)
+{
+    const struct node_have have = {*hash, NODE_HAVE_WHOLE, 1 << 20, 1 << 20};
+
+    world_step(
+        w, 0,
+        &(struct core_event){.kind = CORE_ANNOUNCE, .haves = &have, .len = 1});
+    world_run(w, 500);
+    return received_from(w, 3, NODE_MSG_ANNOUNCE);
+}
+
+TEST(lookup, leaves_hear_only_of_blobs_that_a_leaf_has_asked_for)
+{
+    const struct lookup_options links = {.reach = LOOKUP_LINKS};
+    const struct hash other = {{0xee}};
+    struct world *w = fleet(3);
+
+    CHECK_EQ_U64(announce(w, &blob), 0);
+    finish(w, 1, begin(w, 1, false, links));
+    CHECK_EQ_U64(announce(w, &blob), 0);
+    finish(w, 9, begin(w, 9, false, links));
+    CHECK_EQ_U64(announce(w, &other), 0);
+    CHECK_EQ_U64(announce(w, &blob), w->len - 3);
+    free_fleet(w);
+}
+
 TEST(lookup, a_leaf_sees_other_leaves_only_in_its_view)
 {
     struct world *w = fleet(3);
     struct core *leaf = w->node[9].core;
-    struct node_have haves[] = {{blob, NODE_HAVE_WHOLE, 5, 5},
-                                {blob, NODE_HAVE_WHOLE, 1 << 20, 1 << 20}};
     size_t nodes, links;
 
     check_leaves(w, 3);
     CHECK(records_len(core_records(leaf)) <= 2 * 4 + 3 * LEAF_LINKS);
-    for (size_t i = 0; i < 2; i++) {
-        world_step(w, 0,
-                   &(struct core_event){
-                       .kind = CORE_ANNOUNCE, .haves = &haves[i], .len = 1});
-        world_run(w, 500);
-        CHECK_EQ_U64(received_from(w, 3, NODE_MSG_ANNOUNCE), i * (w->len - 3));
-    }
     core_set_view(leaf, true);
     world_step(w, 9, &(struct core_event){.kind = CORE_TICK});
     for (int ms = 0; ms < 1000 && core_is_view_loading(leaf); ms++)
