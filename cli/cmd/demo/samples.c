@@ -172,8 +172,6 @@ static const struct demo_step content[] = {
     {ATLAS, {"send", "photos"}},
     {ATLAS, {"add", "disk.img"}},
     {BIRCH, {"add", "backup.bin"}},
-    {BIRCH, {"add", "disk.img"}},
-    {CEDAR, {"add", "photos"}},
     {ATLAS, {"kv", "set", "app/maintenance", "off"}},
     {ATLAS, {"kv", "set", "app/workers", "8"}},
     {ATLAS, {"kv", "set", "db/primary", "cedar"}},

@@ -39,8 +39,8 @@ test('a cluster with sites, images, files, keys and a release, of which nothing 
     return consumers.map(({ site }) => site).sort().join() === 'berlin,berlin,berlin,lisbon,lisbon,lisbon' &&
       flows.some(({ from, to }) => ids.includes(from) && ids.includes(to));
   });
-  assert.equal((await get(urls[0], '/blobs?q=disk.img')).items.length, 1);
-  assert.equal((await get(urls[0], '/blobs?q=photos')).items.length > 0, true);
+  assert.deepEqual(lines(await run('ls', '--json')).map(({ name, writer_name: writer }) => `${name} by ${writer}`).sort(),
+    ['backup.bin by birch', 'disk.img by atlas', 'photos by atlas']);
   await until('settings are shared', async () =>
     (await get(urls[2], '/docs/cluster-config/entries')).items.length === 2);
 
