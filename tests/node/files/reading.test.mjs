@@ -182,6 +182,11 @@ test('--owner, --keep and --tag', async () => {
   assert.equal(await cedar.output(['get', '--owner', 'atlas', 'owned', '-o', '-']), 'by atlas');
   await cedar.fails(['get', '--owner', 'birch', 'owned', '-o', '-'], code.failed, /atlas/);
   await cedar.fails(['get', '--owner', 'atlas', 'unowned'], code.notFound, /no file/i);
+  for (const command of [['providers'], ['images', 'add', 'owned:1']]) {
+    await cedar.fails([...command, 'owned', '--owner', 'birch'], code.failed, /atlas/);
+    await cedar.succeed([...command, 'owned', '--owner', 'atlas']);
+  }
+  assert.equal((await cedar.api('GET', '/images/owned/1')).hash, hash);
   assert.equal(await hazel.output(['get', '--keep', 'owned']), hash);
   await hazel.succeed(['prune']);
   assert.equal((await hazel.status(hash)).state, 'complete');

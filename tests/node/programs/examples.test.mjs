@@ -154,11 +154,15 @@ for (const [protocol, ...args] of [
   });
 }
 
+const NODE_LISTS = ['files?here=true', 'tags', 'docs', 'images', 'shares', 'tokens', 'cluster/kv?consistency=local&prefix=acceptance'];
+
 /** The copies of a deleted file remain as cache, which no script has to remove. */
-const inventory = (nodes) => Promise.all(nodes.flatMap((node) =>
-  ['files', 'files?here=true', 'tags', 'docs', 'images', 'shares', 'tokens', 'cluster/kv?consistency=local&prefix=acceptance']
-    .map(async (list) => (await node.api('GET', `/${list}`)).items
-      .filter((item) => !item.cached).map((item) => item.name ?? item.key ?? item.hash ?? item.id))));
+const namesIn = async (node, list) => (await node.api('GET', `/${list}`)).items
+  .filter((item) => !item.cached).map((item) => item.name ?? item.key ?? item.hash ?? item.id);
+
+/** The first node is a full member, and lists the files of the cluster. */
+const inventory = (nodes) => Promise.all([namesIn(nodes[0], 'files'),
+  ...nodes.flatMap((node) => NODE_LISTS.map((list) => namesIn(node, list)))]);
 
 /** Run `work`, which must leave `nodes` and the temporary folder as they were. */
 async function leavesNothing(work, nodes = members) {

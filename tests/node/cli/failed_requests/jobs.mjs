@@ -332,7 +332,7 @@ export const JOBS = [
 // ---- the other commands ----
 
 export const READERS_GIVEN = [member, files, versions(1), stable(1), doc, put('/cluster/kv/a', '1'), origin,
-  'add --wait motd', 'services register app $origin'];
+  'add motd', 'services register app $origin'];
 
 /** These commands change nothing. `posts` lists their requests that look like writes. */
 export const READERS = [
@@ -342,7 +342,7 @@ export const READERS = [
     'publisher refusals', 'node', 'version', 'nodes', 'doctor', 'diag', 'logs', 'audit', 'help', 'completion bash',
   ].map((line) => ({ line })),
   ...['watch', 'events', 'docs watch notes', 'kv watch'].map((line) => ({ line, isEndless: true })),
-  { line: 'providers motd' },
+  { line: 'providers motd', exit: code.notFound },
   { line: 'verify motd', posts: ['POST /blobs/ID/verify'] },
   { line: 'ping birch --count 1', posts: ['POST /peers/$birch/ping'] },
 ];
