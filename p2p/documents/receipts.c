@@ -269,12 +269,15 @@ struct value_adoption {
 static enum err adopt_entry(const struct doc_entry *e, void *arg)
 {
     struct value_adoption *a = arg;
+    bool is_held = false;
     enum err err;
 
-    if (a->count++ < STEP_RECEIPTS)
-        return e->size > 0
+    if (a->count++ < STEP_RECEIPTS) {
+        err = e->size > 0 ? doc_has_content(a->db, &e->hash, &is_held) : ERR_OK;
+        return err == ERR_OK && is_held
                    ? doc_add_receipt(a->db, a->number, &e->author, &e->hash)
-                   : ERR_OK;
+                   : err;
+    }
     a->next_place.len = 0;
     err = buf_add(&a->next_place, e->author.b, NODE_ID_LEN);
     if (err == ERR_OK)

@@ -6,6 +6,7 @@
 #include "base/hex.h"
 #include "store/doc_changes.h"
 #include "store/doc_int.h"
+#include "store/list.h"
 
 #define ID_BYTES 16 /* of a hash or an author; too many to find a second one */
 #define NAME_SIZE (sizeof "receipt:::" + 4 * ID_BYTES + 20)
@@ -33,12 +34,15 @@ enum err doc_add_receipt(struct db *db, int64_t doc,
                          const struct node_id *author, const struct hash *h)
 {
     char name[NAME_SIZE];
-    bool is_held, exists = false;
-    enum err e = doc_has_content(db, h, &is_held);
+    struct row row;
+    bool exists = false;
+    enum err e = row_get(db, h, &row);
 
-    if (e == ERR_OK && is_held)
+    if (e == ERR_NOT_FOUND)
+        return ERR_OK;
+    if (e == ERR_OK)
         e = doc_has_receipt(db, doc, author, h, &exists);
-    if (e != ERR_OK || !is_held || exists)
+    if (e != ERR_OK || exists)
         return e;
     e = db_meta_set(db, format_name(doc, author, h, name), 1);
     return e == ERR_OK ? doc_changes_note_receipt(db, doc, author, h) : e;

@@ -8,7 +8,8 @@
 
 #include "store/doc.h"
 
-/* Does nothing unless the blob is complete. */
+/* Does nothing if the blob has no row. A download that is complete has a partial row until its flush
+ * has ended. */
 ERR_RESULT enum err doc_add_receipt(struct db *db, int64_t doc,
                                     const struct node_id *author,
                                     const struct hash *h);

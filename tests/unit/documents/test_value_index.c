@@ -1,4 +1,5 @@
 #include "store/doc_receipts.h"
+#include "store/list.h"
 #include "two_writers.h"
 
 static enum doc_value find_now(struct doc *doc, const char *value)
@@ -194,6 +195,30 @@ TEST(value_index, a_receipt_covers_only_its_author)
     put_as(&bert, "password", "secret", 30);
     put_as(&bert, "copy", "secret", 30);
     CHECK(find(owner.doc, "secret") == DOC_VALUE_OF_GUEST);
+    close_all();
+}
+
+static enum err receive_before_flush(struct db *db, void *arg)
+{
+    const struct row partial = {.size = 300000, .state = ROW_PARTIAL};
+    const int64_t doc = owner.doc->row.number;
+    const struct hash h = hash_of("large");
+    bool has_receipt;
+
+    CHECK_OK(doc_add_receipt(db, doc, &anna.id, &h));
+    CHECK_OK(doc_has_receipt(db, doc, &anna.id, &h, &has_receipt));
+    CHECK(!has_receipt);
+    CHECK_OK(row_put(db, &h, NULL, &partial));
+    CHECK_OK(doc_add_receipt(db, doc, &anna.id, &h));
+    CHECK_OK(doc_has_receipt(db, doc, &anna.id, &h, &has_receipt));
+    CHECK(has_receipt);
+    return ERR_OK;
+}
+
+TEST(value_index, a_receipt_needs_a_row_but_not_the_flush_of_its_download)
+{
+    open_with_guests();
+    run_step(&owner, receive_before_flush, NULL);
     close_all();
 }
 
