@@ -18,6 +18,7 @@ import { until } from '../lib/wait.mjs';
 
 const SIZE = 2 * MIB + 1536;
 const AT = MIB + 8192;
+const ONE_COPY = '--files.copies=1'; // the tests decide what the peer has
 const assertBytes = (got, expected) => assert.ok(got.equals(expected), 'the node has delivered other bytes');
 const evict = (file) => execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0', 'status=none']);
 
@@ -28,8 +29,8 @@ for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}
     return;
   }
   const cluster = randomUUID();
-  const args = ['--store.min_free=1MiB', `--http.listen=127.0.0.1:0,unix:${join(tempDir(t, '/tmp'), 'firn.sock')}`];
-  const [peer, host] = await Promise.all([Firnd.start(t, { cluster }),
+  const args = [ONE_COPY, '--store.min_free=1MiB', `--http.listen=127.0.0.1:0,unix:${join(tempDir(t, '/tmp'), 'firn.sock')}`];
+  const [peer, host] = await Promise.all([Firnd.start(t, { cluster, args: [ONE_COPY] }),
     startWithNbd(t, { cluster, dir: join(disk.dir, 'data'), args })]);
   await host.connect(peer.peer);
   const damagedGroups = () => host.metric('firn_store_damaged_groups_total');
