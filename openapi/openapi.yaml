@@ -9813,6 +9813,7 @@ components:
         ended: {$ref: "#/components/schemas/Time", description: "With `former=true`: when this node learned of the replacement or deletion."}
         path: {type: [string, "null"], description: "With `format=entry`: the requested path inside the folder."}
         path_b64: {type: string}
+        outdated: {type: boolean, const: true, description: "With `format=entry`: this node has seen a newer version of the folder, which the members no longer report, as after a restore."}
     FileWritten:
       type: object
       description: The fields of `FileEntry`, and the outcome of the write.

@@ -277,6 +277,7 @@ static void read_item(const json_t *item, struct resolved *out)
         .is_file = true,
         .file = {.name_len = strlen(name),
                  .size = api_u64(item, "size", 0),
+                 .is_outdated = api_flag(item, "outdated"),
                  .has_mode = *mode != '\0',
                  .mode = (unsigned)strtoul(mode, NULL, 8) & 0777,
                  .mtime = manifest_time_parse(api_str(item, "mtime"))}};

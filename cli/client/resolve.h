@@ -24,6 +24,7 @@ struct resolved_file {
     bool has_mode;
     unsigned mode;
     struct manifest_time mtime;
+    bool is_outdated;   /* the node has seen a newer version of this folder */
     bool has_file_name; /* the entry says what the local file is called */
     char writer[HASH_TEXT_SIZE]; /* a member's name or id; not cleaned */
 };

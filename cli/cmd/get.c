@@ -980,6 +980,25 @@ static enum err find_part(struct cli *c, const struct opts *o, const char *word,
     return e;
 }
 
+#define OUTDATED                                                               \
+    "this node has seen a newer version of the folder than the members have"
+
+/* An older version would make a mirror delete the newer files. */
+static enum err report_outdated(const struct opts *o, struct errmsg *em)
+{
+    if (!opts_has(o, "delete")) {
+        struct errmsg warning = {0};
+
+        err_set(&warning, "warning: " OUTDATED);
+        cli_complain(ERR_OK, &warning);
+        return ERR_OK;
+    }
+    err_set(em, OUTDATED ", so nothing was changed\n"
+                         "They may have been restored from a backup. Send the "
+                         "intended version again.");
+    return ERR_CONFLICT;
+}
+
 /* The caller frees `out->part`. */
 static enum err find_named(struct cli *c, const struct opts *o,
                            const char *word, struct get_source *out,
@@ -1018,6 +1037,8 @@ static enum err find_named(struct cli *c, const struct opts *o,
     out->is_named = true;
     out->is_file = resolved.is_file;
     out->file = resolved.file;
+    if (out->file.is_outdated && (e = report_outdated(o, em)) != ERR_OK)
+        return e;
     return out->is_file && out->file.name_len < resolve_name_len(word)
                ? find_part(c, o, word, out, em)
                : ERR_OK;

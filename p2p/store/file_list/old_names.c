@@ -3,12 +3,14 @@
  * belonged to other nodes. No older version is substituted for content that is unfit. */
 #include "store/file_list/old_names.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "store/doc_int.h"
+#include "store/file_list/seen_folders.h"
 #include "store/file_list/tables.h"
 #include "store/list.h"
 #include "store/named/hold_kinds.h"
@@ -47,6 +49,65 @@ struct old_reader {
     sqlite3_stmt *st[OLD_STATEMENTS];
     bool has_joined;
 };
+
+/* ---- the notes of the search for names --------------------------------------------
+ *
+ * The row "seen:NAME/" of `meta` describes the newest version that this node has found, and the row
+ * "seen:NAME/removed" the newest one that a user has removed here. The rows that begin with "seen:/"
+ * belong to named/requests.h. */
+
+#define NOTES                                                                  \
+    "FROM meta WHERE name > 'seen:' AND name < 'seen;' "                       \
+    "AND substr(name, 6, 1) <> '/' ORDER BY name LIMIT ?1"
+
+/* Returns the time of the noted version if that is a folder or `is_removal`, and otherwise 0. The value is
+ * in column 0. */
+static uint64_t read_note(sqlite3_stmt *st, bool is_removal)
+{
+    const struct slice value = place_column(st, 0);
+    uint8_t hash_and_owner[HASH_SIZE + NODE_ID_LEN];
+    bool is_folder;
+    uint64_t ms;
+    struct cursor c;
+
+    cursor_init(&c, value.ptr, value.len);
+    return cursor_bytes(&c, hash_and_owner, sizeof hash_and_owner) &&
+                   cursor_u64le(&c, &ms) && cursor_bool(&c, &is_folder) &&
+                   (is_folder || is_removal) &&
+                   ms <= clock_wall_ms() + FILE_DRIFT_US / 1000
+               ? ms
+               : 0;
+}
+
+/* A folder whose newer version a user has removed takes that version's time, so that mirrors do not
+ * regard it as outdated. */
+static enum err date_after_removal(struct db *db, struct file_entry *entry)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_META_GET);
+    char key[sizeof "seen:/removed" + FILE_NAME_MAX];
+    enum err e;
+
+    snprintf(key, sizeof key, "seen:%s/removed", entry->name);
+    db_bind_text(st, 1, key);
+    e = db_find(db, st);
+    if (e == ERR_OK)
+        entry->time_ms = max_u64(entry->time_ms, read_note(st, true));
+    sqlite3_reset(st);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+static enum err keep_seen_folder(struct db *db, sqlite3_stmt *note)
+{
+    const char *key = (const char *)sqlite3_column_text(note, 1);
+    const char *name = key != NULL ? key + strlen("seen:") : "";
+    const size_t len = strcspn(name, "/");
+    const uint64_t ms = read_note(note, false);
+    char copy[STORE_NAME_MAX + 1] = "";
+
+    if (ms == 0 || len > STORE_NAME_MAX || strcmp(name + len, "/") != 0)
+        return ERR_OK;
+    return seen_folders_set(db, memcpy(copy, name, len), ms * 1000);
+}
 
 /* ---- one name -------------------------------------------------------------------*/
 
@@ -139,6 +200,8 @@ static enum err read_content(struct old_reader *r, struct file_entry *entry)
         e = ERR_INVALID;
     if (e == ERR_OK && item.is_sequence)
         e = estimate_folder(r, entry);
+    if (e == ERR_OK && item.is_sequence)
+        e = date_after_removal(r->db, entry);
     if (e == ERR_OK)
         e = choose_file_name(r->db, &item, entry);
     free(item.tags);
@@ -247,17 +310,28 @@ enum err old_names_advance(struct db *db, const char *last)
     return db_done(db, st);
 }
 
-/* The rows that begin with "seen:/" belong to named/requests.h. */
+static enum err keep_seen_folders(struct db *db)
+{
+    sqlite3_stmt *st;
+    enum err e = prepare(db, "SELECT value, name " NOTES, &st);
+
+    if (e != ERR_OK)
+        return e;
+    db_bind_u64(st, 1, OBSOLETE_BATCH);
+    while (e == ERR_OK && db_next(db, st, &e))
+        e = keep_seen_folder(db, st);
+    sqlite3_finalize(st);
+    return e;
+}
+
 enum err old_names_end(struct db *db)
 {
     sqlite3_stmt *st;
-    enum err e =
-        prepare(db,
-                "DELETE FROM meta WHERE name IN (SELECT name FROM meta "
-                "WHERE name > 'seen:' AND name < 'seen;' "
-                "AND substr(name, 6, 1) <> '/' LIMIT ?1)",
-                &st);
+    enum err e = keep_seen_folders(db);
 
+    if (e == ERR_OK)
+        e = prepare(
+            db, "DELETE FROM meta WHERE name IN (SELECT name " NOTES ")", &st);
     if (e != ERR_OK)
         return e;
     db_bind_u64(st, 1, OBSOLETE_BATCH);

@@ -32,6 +32,6 @@ ERR_RESULT enum err old_names_read(struct db *db, struct old_names *out);
 /* [write] The names up to `last` are imported. */
 ERR_RESULT enum err old_names_advance(struct db *db, const char *last);
 
-/* [write] Delete some of the rows that only the search for names used. The call that finds no more ends the
- * import. */
+/* [write] Delete some of the rows that only the search for names used, but keep the versions of folders
+ * for seen_folders.h. The call that finds no more ends the import. */
 ERR_RESULT enum err old_names_end(struct db *db);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "store/file_list/old_names.h"
+#include "store/file_list/seen_folders.h"
 #include "store/file_list/tables.h"
 #include "store/store_int.h"
 
@@ -67,6 +68,8 @@ static enum err move_list(struct db *db, void *arg)
         e = turn_rows_into_blobs(db);
     if (e == ERR_OK && u->how == FILE_MOVE_IMPORTS)
         e = turn_rows_into_imports(db, &u->self);
+    if (e == ERR_OK && u->how != FILE_MOVE_ALL)
+        e = seen_folders_clear(db);
     if (e == ERR_OK && u->how != FILE_MOVE_ALL)
         e = db_exec(db,
                     "DELETE FROM file_entries;"

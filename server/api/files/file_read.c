@@ -21,6 +21,7 @@
 #include "server/files/files.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/file_list/seen_folders.h"
 #include "store/named/predecessors.h"
 
 #define TARGET_PREFIX "blobs/"
@@ -37,6 +38,7 @@ struct file_read_job {
     /* ---- */
     struct file_item item; /* stays a tombstone for a file in a folder */
     bool is_deleted;
+    bool is_outdated; /* only for the entry of a folder */
     enum {
         REACHED_ENTRY,
         REACHED_HEADERS, /* the response needs no content */
@@ -150,6 +152,14 @@ static void choose_version(void *arg)
 
 /* ---- on the loop: the entry ---------------------------------------------------*/
 
+static void on_folder_seen(enum err e, bool is_outdated, void *arg)
+{
+    struct file_read_job *r = arg;
+
+    r->is_outdated = is_outdated;
+    job_finish(&r->open.job, e);
+}
+
 static void on_found(enum err e, const struct file_found *found,
                      const struct errmsg *em, void *arg)
 {
@@ -171,6 +181,10 @@ static void on_found(enum err e, const struct file_found *found,
         return;
     }
     file_item_set(&r->item, job->daemon, entry);
+    if (entry->kind == FILE_FOLDER && r->format == FORMAT_ENTRY) {
+        store_see_folder(job->node->store, entry, on_folder_seen, r);
+        return;
+    }
     if (entry->kind == FILE_FOLDER || r->format != FORMAT_DEFAULT) {
         job_finish(job, ERR_OK);
         return;
@@ -208,13 +222,15 @@ static void reply_content(struct call *c)
         reply_attachment(c, r->file_name);
 }
 
-static void reply_entry(struct call *c, const struct file_item *item,
+static void reply_entry(struct call *c, const struct file_read_job *r,
                         const char *path)
 {
+    json_t *v = json_put_name(json_file_item(&r->item), "path", path);
     char etag[ETAG_SIZE];
 
-    etag_format(&item->entry.hash, etag);
-    reply_json(c, 200, json_put_name(json_file_item(item), "path", path));
+    etag_format(&r->item.entry.hash, etag);
+    reply_json(c, 200,
+               r->is_outdated ? json_put(v, "outdated", json_true()) : v);
     reply_etag(c, etag, ETAG_PARTIAL);
 }
 
@@ -227,7 +243,7 @@ static void reply_found(struct call *c, const char *path)
     path += strlen(entry->name);
     path += *path == '/';
     if (r->format == FORMAT_ENTRY)
-        reply_entry(c, &r->item, path);
+        reply_entry(c, r, path);
     else if (entry->kind == FILE_FOLDER)
         folder_reply(c, entry, path, r->format);
     else

@@ -6,6 +6,7 @@ import { chmodSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { code } from '../lib/cli.mjs';
 import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { clockAt, releasedPrograms } from '../lib/released.mjs';
@@ -115,6 +116,36 @@ test('the newest name of all members wins, but not one from the future', { skip 
     assert.deepEqual(await Promise.all(['newer on b', 'future', 'only future', 'during'].map((name) => read(node, name))),
       ['of b', 'of a', 'ahead', 'write 49']);
   }
+});
+
+test('a mirror follows a removal before the upgrade, but not a restore', { skip }, async (t) => {
+  const [sender, mirror] = [await startOld(t), await startOld(t)];
+  await runOld(mirror, 'cluster', 'join', await runOld(sender, 'cluster', 'new'));
+  const [source, copy, backup] = [tempDir(t), tempDir(t), join(tempDir(t), 'backup')];
+  async function add(folder, file) {
+    writeFiles(source, { [`${folder}/${file}`]: file });
+    const hash = await runOld(sender, 'add', join(source, folder));
+    await runOld(mirror, 'get', '--delete', folder, '-o', copy);
+    return hash;
+  }
+  await add('drafts', 'first');
+  await runOld(sender, 'rm', await add('drafts', 'second'));
+  await add('reports', 'first');
+  await sender.stop();
+  copyDir(sender.dir, backup);
+  await sender.restart({ samePort: true });
+  await untilLinked(sender, mirror);
+  await add('reports', 'second');
+  await sender.stop();
+  rmSync(sender.dir, { recursive: true });
+  copyDir(backup, sender.dir);
+
+  await sender.restart({ program: process.env.FIRND, samePort: true });
+  await upgrade(mirror);
+  await untilLinked(sender, mirror);
+  await mirror.succeed(['get', '--delete', 'drafts', '-o', copy]);
+  await mirror.fails(['get', '--delete', 'reports', '-o', copy], code.failed, /has seen a newer version/);
+  assert.deepEqual(['drafts', 'reports'].map((name) => readdirSync(join(copy, name))), [['first'], ['first', 'second']]);
 });
 
 test('a clock that was not set changes no time', { skip }, async (t) => {
