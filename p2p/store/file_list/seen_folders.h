@@ -14,6 +14,7 @@ typedef void folder_seen_fn(enum err e, bool is_outdated, void *arg);
 void store_see_folder(struct store *s, const struct file_entry *folder,
                       folder_seen_fn *done, void *arg);
 
+/* Replace the recorded version, which is in microseconds like that of an entry. */
 ERR_RESULT enum err seen_folders_set(struct db *db, const char *name,
                                      uint64_t version);
 
