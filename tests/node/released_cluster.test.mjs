@@ -20,16 +20,15 @@ import { listen } from './lib/server.mjs';
 import { b3sum, checkAlone, checkCluster, checkResponses, get, readText, startMember, untilResponses } from './lib/stored_cluster.mjs';
 import { until, untilEqual } from './lib/wait.mjs';
 
-/** The owner of reports was restored, that of drafts has removed a version, and that of home could not read a folder.
- * A mirror follows the version that its owner had at the upgrade. */
+/** The owner of reports was restored, that of drafts has removed a version, and that of home could not read a folder. */
 async function checkMirrors({ c }, cwd) {
-  for (const [name, files] of [
-    ['reports', { 'month-1': false }],
-    ['drafts', { 'month-0': true, 'month-1': false }],
-    ['home', { 'closed/kept': true, dropped: false }],
+  for (const [name, succeeds, files] of [
+    ['reports', false, { 'month-1': true }],
+    ['drafts', true, { 'month-0': true, 'month-1': false }],
+    ['home', true, { 'closed/kept': true, dropped: false }],
   ]) {
     const done = await c.cli(['get', '--delete', name, '-o', 'mirror'], { cwd });
-    assert.equal(done.code, code.ok, `${name}: ${done.err}`);
+    assert.equal(done.code === code.ok, succeeds, `${name}: ${done.err}`);
     for (const [path, exists] of Object.entries(files))
       assert.equal(existsSync(join(cwd, 'mirror', name, path)), exists, path);
   }
