@@ -68,8 +68,10 @@ test('login, all tabs, logout', { skip }, async (t) => {
 
   await t.test('wrong passwords are reported, then throttled', async () => {
     const button = page.locator('.login button[type=submit]');
-    await submit(page, { password: 'wrong' });
+    await submit(page, { user: 'vera', password: 'wrong' });
     assert.equal(await errorOf(page), 'The user name or password is wrong.');
+    assert.equal(await page.inputValue('[name=user]'), 'vera');
+    await page.fill('[name=user]', 'admin');
     await until('the button says how long to wait', async () => {
       if (await button.isEnabled()) await submit(page, { password: 'wrong' });
       return /Wait \d+ s/.test(await button.textContent());
@@ -183,6 +185,11 @@ test('unsaved input outlasts a session', { skip }, async (t) => {
     await edit();
     await setPassword(node, 'a new password');
     await assertDiscarded('bob');
+  });
+
+  await t.test('the form offers the name of the user whose session has ended', async () => {
+    await setPassword(node, 'a new password', 'bob', 'operator');
+    assert.equal(await page.inputValue('.login [name=user]'), 'bob');
   });
 });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, choose, goTo, missing, openBrowser, openContext, openPage,
-  overflow, poorContrast, press } from '../lib/browser.mjs';
+  overflow, poorContrast, press, pressSlowly } from '../lib/browser.mjs';
 import { eventStream, fakeNode, findings, noEvents, problem } from '../lib/fake_node.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
 import { hashOf, limits, schedule, source, stats, transfer, transfers, upload, uploads }
@@ -486,6 +486,20 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await until('it is shown', async () =>
       /at most 9\.53 MiB\/s/.test(await page.locator('.limits-now').innerText()));
     assert.equal(await page.getByLabel('Per remote node, receiving').inputValue(), '3 MB/s');
+  });
+
+  await t.test('what is typed during a slow request stays in its form', async (tt) => {
+    const page = await open(tt, await fake(tt), 'Limits and schedule');
+    const typeDuring = async (button, field, first, second, result) => {
+      await field.fill(first);
+      await pressSlowly(page, button, () => field.fill(second));
+      await result.waitFor();
+      assert.equal(await field.inputValue(), second);
+    };
+    await typeDuring('Save', page.getByLabel('Node total, sending'), '1 MB/s', '2 MB/s', page.getByText('limits were saved'));
+    await typeDuring('Add', page.locator('#entry-up'), '1 MB/s', '2 MB/s', page.getByText('entry was added'));
+    await goTo(page, 'Transfers');
+    await typeDuring('Fetch', page.locator('#fetch-what'), hashOf(77), hashOf(78), row(page, 20));
   });
 
   await t.test('limits: back to the settings is asked about first', async (tt) => {

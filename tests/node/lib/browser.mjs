@@ -166,6 +166,23 @@ export const setHidden = (page, isHidden) => page.evaluate((value) => {
 
 export const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
 
+/** Presses the button `name`, and holds back the change that it sends until `meanwhile` has finished. */
+export async function pressSlowly(within, name, meanwhile) {
+  const page = within.page?.() ?? within;
+  let held;
+  const hold = (route) => {
+    if (held || route.request().method() === 'GET') route.fallback();
+    else held = route;
+  };
+  await page.route('**/api/v1/**', hold);
+  await press(within, name);
+  await until('the change is sent', () => held);
+  await meanwhile();
+  await held.continue();
+  await held.request().response();
+  await page.unroute('**/api/v1/**', hold);
+}
+
 /** A context of `browser` that closes with the scope. */
 export async function openContext(scope, browser, options) {
   const context = await browser.newContext(options);

@@ -508,39 +508,49 @@ export function SortHead({ name, label, sorting, onSort, className = '' }) {
 export const withText = (use) => (event) => use(event.currentTarget.value);
 
 /**
- * A labelled field: a select if it has `options` ([value, text]), a text area if it has `rows`,
- * else an input. Other properties become attributes. Use `defaultValue` for an initial value.
- * @param {{ label: string, hint?: unknown, options?: string[][], rows?: number,
- *   id?: string, defaultValue?: string }} props
+ * Call it when a form is submitted. A slow save may clear or close the form only if the returned function
+ * is true: the form is still shown, and the user has entered nothing since.
+ * @param {EventTarget | null} form
  */
-export function Field({ label, hint, options, defaultValue, ...rest }) {
+export function watchInput(form) {
+  let isAsSent = true;
+  form?.addEventListener('input', () => { isAsSent = false; }, { once: true });
+  return () => isAsSent && form instanceof Node && form.isConnected;
+}
+
+/**
+ * A labelled field: a select if it has `options` ([value, text]), a text area if it has `rows`,
+ * else an input. Other properties become attributes. Each render writes `value` into the field, so a field
+ * without a handler that stores the input takes `value` only as its initial value, like `defaultValue`.
+ * `isBare` hides the label.
+ * @param {{ label: string, hint?: unknown, options?: string[][], rows?: number, id?: string, isBare?: boolean,
+ *   value?: string, defaultValue?: string, onInput?: unknown, onChange?: unknown }} props
+ */
+export function Field({ label, hint, options, value, defaultValue, isBare, ...rest }) {
   const generated = useId();
   const id = rest.id ?? generated;
-  const attributes = { id, 'aria-describedby': hint ? `${id}-hint` : undefined, ...rest };
+  const isStored = rest.onInput || (options && rest.onChange);
+  const initial = defaultValue ?? (isStored ? undefined : value);
+  const attributes = { id, 'aria-describedby': hint ? `${id}-hint` : undefined, ...(isStored ? { value } : {}), ...rest };
   return html`
     <div class="field">
-      <label for=${id}>${label}</label>
+      <label class=${isBare && 'offscreen'} for=${id}>${label}</label>
       ${options
-        ? html`<select ...${attributes}>${options.map(([value, text = value]) => html`
-            <option key=${value} value=${value} defaultSelected=${value === defaultValue}>${text}</option>`)}</select>`
+        ? html`<select ...${attributes}>${options.map(([it, text = it]) => html`
+            <option key=${it} value=${it} defaultSelected=${it === initial}>${text}</option>`)}</select>`
         : html`<${rest.rows ? 'textarea' : 'input'} type=${rest.rows ? undefined : 'text'}
-            autocomplete="off" spellcheck=${false} defaultValue=${defaultValue} ...${attributes} />`}
+            autocomplete="off" spellcheck=${false} defaultValue=${initial} ...${attributes} />`}
       ${hint && html`<p class="hint" id=${`${id}-hint`}>${hint}</p>`}
     </div>`;
 }
 
 /**
- * A field for a speed limit. `isBare`: it stands in a table whose heads are its label.
- * @param {{ id: string, label: string, value: string, isWrong?: boolean,
- *   onInput?: (text: string) => void, isBare?: boolean, name?: string }} props
+ * A Field for a speed limit.
+ * @param {{ isWrong?: boolean, onInput?: (text: string) => void }} props
  */
-export const SpeedField = ({ id, label, value, isWrong, onInput, isBare, name }) => html`
-  <div class="field speed-field">
-    <label class=${isBare ? 'offscreen' : ''} for=${id}>${label}</label>
-    <input id=${id} name=${name} type="text" autocomplete="off" spellcheck=${false}
-      placeholder="no limit" value=${value} aria-invalid=${String(Boolean(isWrong))}
-      onInput=${onInput && withText(onInput)} />
-  </div>`;
+export const SpeedField = ({ isWrong, onInput, ...rest }) => html`
+  <${Field} placeholder="no limit" aria-invalid=${String(Boolean(isWrong))}
+    onInput=${onInput && withText(onInput)} ...${rest} />`;
 
 // ---- charts -----------------------------------------------------------------
 

@@ -16,7 +16,7 @@ import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { now } from '../state/node.js';
 import { complain, confirmDiscard, go, hrefOf, route, say } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
-import { ask, Button, Copied, copy, CopyButton, Fact, ProblemBox, unavailable, withText }
+import { ask, Button, Copied, copy, CopyButton, Fact, ProblemBox, unavailable, watchInput, withText }
   from './controls.js';
 
 /** @import { Key } from '../lib/documents.js' */
@@ -260,7 +260,8 @@ function AddRule({ rules }) {
   /** @param {Event} event */
   const add = async (event) => {
     event.preventDefault();
-    if (text && await changePolicy({ except: [...rules, { [kind]: text }] })) setText('');
+    const isAsSent = watchInput(event.currentTarget);
+    if (text && await changePolicy({ except: [...rules, { [kind]: text }] }) && isAsSent()) setText('');
   };
   return html`
     <form class="rule-form" onSubmit=${add}>

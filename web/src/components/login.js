@@ -2,19 +2,15 @@
 import { html } from 'htm/preact';
 import { logIn, logOut, userName } from '../state/login.js';
 import { complain } from '../state/page.js';
-import { ask, Menu } from './controls.js';
+import { ask, Field, Menu } from './controls.js';
 
 /**
- * @param {{ name: string, label: string, type?: string, autocomplete: string,
- *   value?: string, isFirst?: boolean }} props
+ * A Field that is required, and by default takes a password.
+ * @param {{ name: string, autocomplete: string }} props
  */
-export const LoginField = ({ name, label, type = 'password', autocomplete, value, isFirst }) => html`
-  <div class="field">
-    <label for=${`login-${name}`}>${label}</label>
-    <input id=${`login-${name}`} name=${name} type=${type} value=${value} required
-      autocomplete=${autocomplete} autofocus=${isFirst} autocapitalize="none"
-      spellcheck=${false} minlength=${autocomplete === 'new-password' ? 8 : undefined} />
-  </div>`;
+export const LoginField = (props) => html`
+  <${Field} id=${`login-${props.name}`} type="password" required autocapitalize="none"
+    minlength=${props.autocomplete === 'new-password' ? 8 : undefined} ...${props} />`;
 
 function changePassword() {
   ask({
@@ -23,7 +19,7 @@ function changePassword() {
     body: html`
       <p>All other sessions of ${userName} will end.</p>
       <${LoginField} name="password" label="Current password"
-        autocomplete="current-password" isFirst />
+        autocomplete="current-password" autofocus />
       <${LoginField} name="new_password" label="New password" autocomplete="new-password" />`,
   });
 }

@@ -7,7 +7,7 @@ import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import { say } from '../state/page.js';
 import { loadPeers } from '../state/peers.js';
-import { Button, copy, FormErrorText, withText } from './controls.js';
+import { Button, copy, FormErrorText, watchInput, withText } from './controls.js';
 import { peerName } from './peer.js';
 /** @import { FormError } from './controls.js' */
 
@@ -26,12 +26,13 @@ export function PeerForm() {
     if (busy) return undefined;
     const body = connectTo(text);
     if (!body) return setError(wrong);
+    const isAsSent = watchInput(event.currentTarget);
     setBusy(true);
     setError(null);
     try {
       const peer = await call('POST', routes.peers(), body);
       say(`${peerName(peer)} is connected`);
-      setText('');
+      if (isAsSent()) setText('');
       loadPeers();
     } catch (problem) {
       setError(asProblem(problem));

@@ -16,7 +16,7 @@ import { findFile } from '../state/files.js';
 import { isInCluster } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { transferChanged, transfers } from '../state/transfers.js';
-import { Button, copy, FormErrorText, SpeedField, withText } from './controls.js';
+import { Button, copy, FormErrorText, SpeedField, watchInput, withText } from './controls.js';
 import { contentOf } from './files/file_actions.js';
 import { PrioritySelect } from './transfers.js';
 /** @import { FormError } from './controls.js' */
@@ -158,12 +158,13 @@ export function TransferForm({ isBare }) {
     event.preventDefault();
     const { body, error: wrong } = requestOf(form);
     if (wrong != null) return setError({ message: wrong });
+    const isAsSent = watchInput(event.currentTarget);
     setBusy(true);
     try {
       const started = await call('POST', routes.transfers(), await resolved(body));
       transferChanged(started);
       setStartedId(started.id);
-      setForm(nothing);
+      if (isAsSent()) setForm(nothing);
       setError(null);
     } catch (problem) {
       setError(asProblem(problem));

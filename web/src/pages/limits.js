@@ -14,7 +14,7 @@ import {
 } from '../state/limits.js';
 import { complain, hrefOf, say, units } from '../state/page.js';
 import {
-  ask, Button, copy, CopyButton, FormErrorText, ProblemBox, SpeedField, withText,
+  ask, Button, copy, CopyButton, FormErrorText, ProblemBox, SpeedField, watchInput, withText,
 } from '../components/controls.js';
 import { Page } from '../components/page.js';
 /** @import { Day } from '../lib/limits.js' */
@@ -181,10 +181,11 @@ function LimitsForm() {
     event.preventDefault();
     if (bad) return refuse();
     if (!isTouched) return forget();
+    const isAsSent = watchInput(event.currentTarget);
     setBusy(true);
     try {
       await patchLimits(patch);
-      forget();
+      if (isAsSent()) forget();
       say('The limits were saved');
     } catch (problem) {
       setError(asProblem(problem));
@@ -356,7 +357,8 @@ function AddEntry() {
   const add = async (event) => {
     event.preventDefault();
     if (wrong != null) return setError(wrong);
-    if (await changeSchedule([...schedule.value ?? [], entry], 'The entry was added'))
+    const isAsSent = watchInput(event.currentTarget);
+    if (await changeSchedule([...schedule.value ?? [], entry], 'The entry was added') && isAsSent())
       setFields(newEntry);
     return undefined;
   };

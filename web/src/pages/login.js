@@ -10,15 +10,16 @@ import { logIn, userName, wantedLogin } from '../state/login.js';
 const PasswordFields = () => html`
   ${userName && html`<p role="status">Your session has ended: it expired or was revoked, or the node restarted.
     If this happens repeatedly behind a load balancer, use a member’s own address.</p>`}
-  <${LoginField} name="user" label="User name" type="text" autocomplete="username" value="admin" />
-  <${LoginField} name="password" label="Password" autocomplete="current-password" isFirst />`;
+  <${LoginField} name="user" label="User name" type="text" autocomplete="username"
+    value=${userName.replace('(owner)', '') || 'admin'} />
+  <${LoginField} name="password" label="Password" autocomplete="current-password" autofocus />`;
 
 const FirstFields = () => html`
   <p class="muted">This node has no password yet. To set the password of
     <strong>admin</strong>, enter the code from the node’s log, or run
     <code>sudo firn passwd</code> on its machine.</p>
   <p class="muted">To log in without a password, run <code>sudo firn dashboard</code> there.</p>
-  <${LoginField} name="code" label="Code from the log" type="text" autocomplete="off" isFirst />
+  <${LoginField} name="code" label="Code from the log" type="text" autocomplete="off" autofocus />
   <${LoginField} name="password" label="New password" autocomplete="new-password" />
   <${LoginField} name="again" label="Repeat the password" autocomplete="new-password" />`;
 
