@@ -23,34 +23,17 @@ const templates = {
 };
 
 /**
- * js-yaml without its serializer and the tags of older versions of YAML. Its module makes them
+ * Only the parser of js-yaml. Its module makes the tags and the serializer
  * as it is loaded, which may have effects as far as esbuild knows, so it would keep them.
  * @type {import('esbuild').Plugin}
  */
-const onlyLoad = {
-  name: 'only-load',
+const onlyParser = {
+  name: 'only-parser',
   setup(of) {
     of.onLoad({ filter: /js-yaml\.mjs$/ }, async ({ path: file }) => ({
       contents: (await readFile(file, 'utf8')).replace(
         /^var (\w+) = ((?:.*\n(?=[\s})\]]))*.*);$/gm, 'var $1 = /* @__PURE__ */ (() => ($2))();'),
     }));
-  },
-};
-
-/**
- * Only the lexer of marked. Its module ends by creating a default instance, which would keep the
- * HTML renderer too.
- * @type {import('esbuild').Plugin}
- */
-const onlyLexer = {
-  name: 'only-lexer',
-  setup(of) {
-    of.onLoad({ filter: /marked\.esm\.js$/ }, async ({ path: file }) => {
-      const source = await readFile(file, 'utf8');
-      const instance = /var ([\w$]+)=new [\w$]+;function [^{]+\{return \1\.parse\(.*?([\w$]+ as Lexer).*/s;
-      if (!instance.test(source)) throw new Error('The module of marked has changed; update onlyLexer in build.mjs.');
-      return { contents: source.replace(instance, 'export{$2}') };
-    });
   },
 };
 
@@ -67,12 +50,12 @@ async function bundle() {
     target: ['es2022'],
     charset: 'utf8',
     legalComments: 'none',
-    plugins: [templates, onlyLoad, onlyLexer],
+    plugins: [templates, onlyParser],
     write: false,
   });
   const files = new Map();
   // After gzip, terser's output is 3 % smaller than esbuild's.
-  const options = { module: true, compress: { passes: 2 }, format: { preamble: await notices() } };
+  const options = { module: true, ecma: /** @type {const} */ (2020), compress: { passes: 2, lhs_constants: false }, format: { preamble: await notices() } };
   for (const { path: file, text } of result.outputFiles)
     files.set(path.relative(dist, file),
       Buffer.from(file.endsWith('.js') ? (await minify(text, options)).code ?? '' : text));
@@ -88,7 +71,7 @@ async function bundle() {
 async function notices() {
   const lines = [];
   for (const name of [
-    'preact', '@preact/signals', '@preact/signals-core', 'lean-qr', 'js-yaml', 'marked', 'diff',
+    'preact', '@preact/signals', '@preact/signals-core', 'lean-qr', 'js-yaml', 'diff',
   ]) {
     const from = path.join(here, 'node_modules', name, 'package.json');
     const { version, license } = JSON.parse(await readFile(from, 'utf8'));
@@ -97,7 +80,7 @@ async function notices() {
   return `/* firn web; Apache-2.0. Contains ${lines.join(', ')}.\n` +
     'MIT parts: Copyright (c) 2015-present Jason Miller; ' +
     '(c) 2022-present Preact Team; (c) 2021-2025 David Evans; ' +
-    '(C) 2011-2015 Vitaly Puzrin; (c) 2018+ MarkedJS; (c) 2011-2018 Christopher Jeffrey.\n' +
+    '(C) 2011-2015 Vitaly Puzrin.\n' +
     'BSD part: Copyright (c) 2009-2015 Kevin Decker. */';
 }
 

@@ -158,7 +158,7 @@ test('the API explorer', { skip: missing || hostsMissing }, async (t) => {
         location.hash = `#/api/${id}`;
         while (document.querySelector('.operation-about .muted > :last-child')?.textContent !== id)
           await new Promise((resolve) => { setTimeout(resolve); });
-        const [raw] = /`.*|\*\*.*|\|---.*|\]\(.*|\bundefined\b.*|\[object.*/.exec(document.querySelector('main').textContent) ?? [];
+        const [raw] = /`.*|\*\*.*|\|---.*|\n *(?:[*-]|[12]\.|#+|>) .*|\]\(.*|\bundefined\b.*|\[object.*/.exec(document.querySelector('main').textContent) ?? [];
         if (raw) found.push(`${id}: ${raw.slice(0, 60)}`);
         if (document.documentElement.scrollWidth > innerWidth) found.push(`${id} is too wide`);
       }

@@ -128,6 +128,20 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.getByText(/This is not valid YAML/).waitFor({ state: 'detached' });
   });
 
+  await t.test('the check of YAML finds repeated keys and unknown aliases, and accepts tags and several documents', async () => {
+    const texts = ['', 'a: 1\n---\na: 2', 'a: !Ref b', 'a: &x {a: a}\nb: *x\nc: [d, e, d]', 'a: [1]\nb:\n"a": 2', 'a: &x 1\n---\nb: *x'];
+    assert.deepEqual(await page.evaluate(async ([url, all]) => {
+      const { checkYaml } = await import(url);
+      return all.flatMap((text) => {
+        try {
+          return checkYaml(text) ?? [];
+        } catch ({ mark, reason }) {
+          return `${mark.line + 1}: ${reason}`;
+        }
+      });
+    }, [attic.url('/assets/yaml.js'), texts]), ['3: duplicated mapping key', '3: unidentified alias "x"']);
+  });
+
   await t.test('the log and the settings are shown', async () => {
     await goTo(page, 'Logs');
     await page.locator('.log li', { hasText: 'serving on' }).first().waitFor();

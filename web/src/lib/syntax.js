@@ -37,7 +37,7 @@ export function jsonFault(text) {
 export async function faultOf(text, syntax) {
   if (syntax === 'json') return jsonFault(text);
   try {
-    if (syntax === 'yaml') (await import('./yaml.js')).load(text);
+    if (syntax === 'yaml') (await import('./yaml.js')).checkYaml(text);
     return '';
   } catch (error) {
     const { message, mark, reason } = Object(error);

@@ -12,7 +12,7 @@ import { go } from './page.js';
 /** @import { Exchange } from '../api/exchange.js' */
 /** @import { Api, ApiRequest, Draft, Operation, Use } from '../lib/openapi.js' */
 
-/** @type {Signal<Api & { Lexer: typeof import('marked').Lexer } | null>} */
+/** @type {Signal<Api | null>} */
 export const api = signal(null);
 /** @type {Signal<Problem | null>} */
 export const apiProblem = signal(null);
@@ -21,8 +21,7 @@ export async function loadApi() {
   if (api.value) return;
   apiProblem.value = null;
   try {
-    const [document, { Lexer }] = await Promise.all([call('GET', routes.openapi()), import('../lib/markdown.js')]);
-    api.value = { ...apiOf(document), Lexer };
+    api.value = apiOf(await call('GET', routes.openapi()));
   } catch (error) {
     apiProblem.value = asProblem(error);
   }
