@@ -5,9 +5,12 @@
 #include <time.h>
 
 #include "base/base64.h"
+#include "base/hex.h"
 #include "base/rng.h"
 
 #define YEARS 20
+#define SERIAL_LEN 16
+#define OID_SERIAL_NUMBER "2.5.4.5"
 #define LABEL_MAX 63
 #define LABEL_CHARS                                                            \
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
@@ -64,10 +67,40 @@ static int add_names(gnutls_x509_crt_t crt, const struct cert_names *names)
     return rc;
 }
 
+/* OpenSSL finds a trusted certificate by its subject and key identifier, and tries only the first
+ * match. The subject therefore repeats the serial number, which also distinguishes two certificates
+ * of one key. */
+static int set_subject(gnutls_x509_crt_t crt,
+                       const uint8_t serial[static SERIAL_LEN])
+{
+    char text[2 * SERIAL_LEN + 1];
+    int rc = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
+                                           "firn", 4);
+
+    hex_format(serial, SERIAL_LEN, text);
+    return rc == 0 ? gnutls_x509_crt_set_dn_by_oid(crt, OID_SERIAL_NUMBER, 0,
+                                                   text, 2 * SERIAL_LEN)
+                   : rc;
+}
+
+/* The certificate is its own issuer, so both identifiers are those of its key. */
+static int set_key(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key)
+{
+    uint8_t id[32];
+    size_t len = sizeof id;
+    int rc = gnutls_x509_crt_set_key(crt, key);
+
+    if (rc == 0)
+        rc = gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA1, id, &len);
+    if (rc == 0)
+        rc = gnutls_x509_crt_set_subject_key_id(crt, id, len);
+    return rc == 0 ? gnutls_x509_crt_set_authority_key_id(crt, id, len) : rc;
+}
+
 static int fill_cert(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
                      const struct cert_names *names)
 {
-    uint8_t serial[16];
+    uint8_t serial[SERIAL_LEN];
     time_t now = time(NULL);
     int rc = gnutls_x509_crt_set_version(crt, 3);
 
@@ -82,39 +115,45 @@ static int fill_cert(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key,
         rc = gnutls_x509_crt_set_expiration_time(
             crt, now + (time_t)YEARS * 365 * 24 * 3600);
     if (rc == 0)
-        rc = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
-                                           "firn", 4);
+        rc = set_subject(crt, serial);
     if (rc == 0 && names != NULL)
         rc = add_names(crt, names);
     if (rc == 0)
-        rc = gnutls_x509_crt_set_key(crt, key);
+        rc = set_key(crt, key);
     return rc == 0 ? gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0)
                    : rc;
 }
 
-enum err cert_generate(const struct cert_names *names,
-                       gnutls_x509_crt_t *crt_out,
-                       gnutls_x509_privkey_t *key_out)
+enum err cert_generate_key(gnutls_x509_privkey_t *out)
 {
     gnutls_x509_privkey_t key = NULL;
-    gnutls_x509_crt_t crt = NULL;
     int rc = gnutls_x509_privkey_init(&key);
 
     if (rc == 0)
         rc = gnutls_x509_privkey_generate(
             key, GNUTLS_PK_ECDSA,
             GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
-    if (rc == 0)
-        rc = gnutls_x509_crt_init(&crt);
+    if (rc != 0) {
+        gnutls_x509_privkey_deinit(key);
+        return ERR_INTERNAL;
+    }
+    *out = key;
+    return ERR_OK;
+}
+
+enum err cert_generate(const struct cert_names *names,
+                       gnutls_x509_privkey_t key, gnutls_x509_crt_t *out)
+{
+    gnutls_x509_crt_t crt = NULL;
+    int rc = gnutls_x509_crt_init(&crt);
+
     if (rc == 0)
         rc = fill_cert(crt, key, names);
     if (rc != 0) {
         gnutls_x509_crt_deinit(crt);
-        gnutls_x509_privkey_deinit(key);
         return ERR_INTERNAL;
     }
-    *crt_out = crt;
-    *key_out = key;
+    *out = crt;
     return ERR_OK;
 }
 

@@ -19,13 +19,17 @@ struct cert_names {
     size_t addrs_len;
 };
 
-/* Generate a P-256 key and a certificate for the name "firn" that is valid for 20
- * years. Unless `names` is NULL, the certificate lists "firn" and `names` as alternative
- * names. The caller frees both results with GnuTLS's deinit functions.
+/* Generate a P-256 key, which the caller frees with gnutls_x509_privkey_deinit().
+ *   ERR_INTERNAL  GnuTLS failed */
+ERR_RESULT enum err cert_generate_key(gnutls_x509_privkey_t *out);
+
+/* Generate a certificate of `key` for the name "firn" that is valid for 20 years. No two
+ * certificates have the same subject. Unless `names` is NULL, the certificate lists "firn"
+ * and `names` as alternative names. The caller frees it with gnutls_x509_crt_deinit().
  *   ERR_INTERNAL  GnuTLS failed */
 ERR_RESULT enum err cert_generate(const struct cert_names *names,
-                                  gnutls_x509_crt_t *crt_out,
-                                  gnutls_x509_privkey_t *key_out);
+                                  gnutls_x509_privkey_t key,
+                                  gnutls_x509_crt_t *out);
 
 /* The SHA-256 of the public key of the first certificate in `pem`, in base64.
  *   ERR_INVALID  `pem` is not a certificate

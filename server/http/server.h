@@ -218,7 +218,7 @@ struct http_tls *api_tls(struct api *api);
 /* The certificate of the HTTPS listeners. Without http.tls_cert, the node creates a
  * self-signed certificate on first use and stores it in the data directory as http.key
  * and http.crt. Browsers do not trust that certificate; `firn` verifies it by the pin
- * that tokens carry.
+ * that tokens carry. If only http.crt is missing, the node certifies the same key again.
  *
  * The files http.tls_cert and http.tls_key are reloaded when they change, and new
  * connections get the new certificate. If the files are invalid, the node logs a warning

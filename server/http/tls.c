@@ -80,63 +80,95 @@ static enum err read_file(const char *path, char **out, struct errmsg *em)
 
 /* ---- the self-signed certificate ------------------------------------------*/
 
-/* The caller frees the strings in `out`. */
-static enum err create_self_signed(const struct tls_listeners *listeners,
-                                   struct tls_identity *out)
+/* Copy `pem` to the string `*out`, which the caller frees, and write it to `path`. Frees `pem`. */
+static enum err save_pem(const char *path, gnutls_datum_t pem, char **out)
+{
+    *out = strndup((const char *)pem.data, pem.size);
+    explicit_bzero(pem.data, pem.size);
+    gnutls_free(pem.data);
+    return *out != NULL ? io_save_bytes(path, IO_REPLACE, *out, strlen(*out))
+                        : ERR_NOMEM;
+}
+
+static enum err create_key(const char *path, char **out, struct errmsg *em)
+{
+    gnutls_x509_privkey_t key = NULL;
+    gnutls_datum_t pem;
+    enum err e = cert_generate_key(&key);
+
+    if (e == ERR_OK)
+        e = gnutls_x509_privkey_export2(key, GNUTLS_X509_FMT_PEM, &pem) == 0
+                ? save_pem(path, pem, out)
+                : ERR_INTERNAL;
+    gnutls_x509_privkey_deinit(key);
+    if (e != ERR_OK)
+        err_set(em, "cannot create the certificate's key %s: %s", path,
+                err_text(e));
+    return e;
+}
+
+static enum err certify_listeners(const struct tls_listeners *listeners,
+                                  gnutls_x509_privkey_t key,
+                                  gnutls_x509_crt_t *out)
 {
     struct addr addrs[TLS_LISTENERS_MAX * REMOTE_ADDRS_MAX];
-    gnutls_x509_privkey_t key = NULL;
-    gnutls_x509_crt_t crt = NULL;
-    gnutls_datum_t key_pem = {0}, crt_pem = {0};
     char host[HOST_NAME_MAX + 1] = "localhost";
     struct cert_names names = {.host = host, .addrs = addrs};
-    int rc;
 
     (void)gethostname(host, sizeof host - 1);
     for (size_t i = 0; i < listeners->len; i++)
         names.addrs_len +=
             remote_expand(&listeners->at[i], addrs + names.addrs_len);
-    if (cert_generate(&names, &crt, &key) != ERR_OK)
-        return ERR_INTERNAL;
-    rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
-    if (rc == 0)
-        rc = gnutls_x509_privkey_export2(key, GNUTLS_X509_FMT_PEM, &key_pem);
-    if (rc == 0) {
-        out->cert = strndup((const char *)crt_pem.data, crt_pem.size);
-        out->key = strndup((const char *)key_pem.data, key_pem.size);
-    }
-    gnutls_free(crt_pem.data);
-    gnutls_free(key_pem.data);
-    gnutls_x509_crt_deinit(crt);
-    gnutls_x509_privkey_deinit(key);
-    return rc != 0                                 ? ERR_INTERNAL
-           : out->cert != NULL && out->key != NULL ? ERR_OK
-                                                   : ERR_NOMEM;
+    return cert_generate(&names, key, out);
 }
 
-/* The key is written first, because a certificate without its key is useless. */
+/* Set id->cert to a new certificate of id->key, and write it to `path`. */
+static enum err create_certificate(const char *path,
+                                   const struct tls_listeners *listeners,
+                                   struct tls_identity *id, struct errmsg *em)
+{
+    gnutls_datum_t pem = {(unsigned char *)id->key, (unsigned)strlen(id->key)};
+    gnutls_x509_privkey_t key = NULL;
+    gnutls_x509_crt_t crt = NULL;
+    enum err e = ERR_INVALID;
+
+    if (gnutls_x509_privkey_init(&key) == 0 &&
+        gnutls_x509_privkey_import(key, &pem, GNUTLS_X509_FMT_PEM) == 0)
+        e = certify_listeners(listeners, key, &crt);
+    if (e == ERR_OK)
+        e = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &pem) == 0
+                ? save_pem(path, pem, &id->cert)
+                : ERR_INTERNAL;
+    gnutls_x509_crt_deinit(crt);
+    gnutls_x509_privkey_deinit(key);
+    if (e != ERR_OK)
+        err_set(
+            em, "cannot create the certificate %s: %s", path,
+            e == ERR_INVALID
+                ? "http.key is not a private key; restore or delete that file"
+                : err_text(e));
+    return e;
+}
+
+/* Only a missing file is created. Tokens and logins pin the key, so it outlasts its certificate.
+ * The caller frees the strings in `out`, also after an error. */
 static enum err open_self_signed(const char *data_dir,
                                  const struct tls_listeners *listeners,
                                  struct tls_identity *out, struct errmsg *em)
 {
     char cert[PATH_MAX + 16], key[PATH_MAX + 16];
+    bool has_cert;
     enum err e;
 
     snprintf(cert, sizeof cert, "%s/http.crt", data_dir);
     snprintf(key, sizeof key, "%s/http.key", data_dir);
-    if (access(cert, F_OK) == 0) {
-        e = read_file(cert, &out->cert, em);
-        return e == ERR_OK ? read_file(key, &out->key, em) : e;
-    }
-    e = create_self_signed(listeners, out);
-    if (e == ERR_OK)
-        e = io_save_bytes(key, IO_REPLACE, out->key, strlen(out->key));
-    if (e == ERR_OK)
-        e = io_save_bytes(cert, IO_REPLACE, out->cert, strlen(out->cert));
+    has_cert = access(cert, F_OK) == 0;
+    e = has_cert || access(key, F_OK) == 0 ? read_file(key, &out->key, em)
+                                           : create_key(key, &out->key, em);
     if (e != ERR_OK)
-        err_set(em, "cannot create a certificate in %s: %s", data_dir,
-                err_text(e));
-    return e;
+        return e;
+    return has_cert ? read_file(cert, &out->cert, em)
+                    : create_certificate(cert, listeners, out, em);
 }
 
 /* ---- checks -------------------------------------------------------------*/

@@ -442,11 +442,11 @@ gnutls_certificate_credentials_t tunnel_identity(void)
     gnutls_certificate_credentials_t out = NULL;
     gnutls_x509_privkey_t key = NULL;
     gnutls_x509_crt_t crt = NULL;
-    int rc;
+    int rc = GNUTLS_E_INTERNAL_ERROR;
 
-    if (cert_generate(NULL, &crt, &key) != ERR_OK)
-        return NULL;
-    rc = gnutls_certificate_allocate_credentials(&out);
+    if (cert_generate_key(&key) == ERR_OK &&
+        cert_generate(NULL, key, &crt) == ERR_OK)
+        rc = gnutls_certificate_allocate_credentials(&out);
     if (rc == 0)
         rc = gnutls_certificate_set_x509_key(out, &crt, 1, key);
     if (rc != 0 && out != NULL) {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
@@ -76,6 +76,36 @@ test('curl verifies a new certificate at each name of the node, and an existing 
   assert.equal(certificateOf(node), certificate);
   assert.throws(() => run(byAddress.replace(HOST, moved)), { status: 60 });
   assert.equal(run(byName.replace(HOST, moved)), 'ok');
+});
+
+const VERIFY_IN_PYTHON = `import socket, ssl, sys
+ssl.create_default_context(cafile=sys.argv[1]).wrap_socket(socket.create_connection(sys.argv[2:]), server_hostname='firn')`;
+
+test('Node.js and Python verify every node from one file, also after a certificate is renewed',
+  { skip: skip || lacking('python3') }, async (t) => {
+  const ports = [8420, 8421, 8422];
+  const nodes = await Promise.all(ports.map(() => startNode(t)));
+  const token = await nodes[0].newToken('job', 'viewer');
+  for (const [i, node] of nodes.entries()) {
+    await setPassword(node);
+    await node.succeed(['remote', 'enable', '--listen', `${HOST}:${ports[i]}`], asOwner(node));
+  }
+  const certificates = nodes.map(certificateOf);
+  await nodes[0].stop();
+  rmSync(join(nodes[0].dir, 'http.crt'));
+  await nodes[0].restart();
+  assert.notEqual(certificateOf(nodes[0]), certificates[0]);
+  const pinned = await firn(['node'], { url: `https://${HOST}:${ports[0]}`, env: { FIRN_TOKEN: token } });
+  assert.equal(pinned.code, 0, pinned.err);
+
+  const file = join(tempDir(t), 'firn.crt');
+  writeFileSync(file, [...certificates, certificateOf(nodes[0])].join(''));
+  for (const port of ports) {
+    const socket = connectTls({ host: HOST, port, servername: 'firn', ca: readFileSync(file) });
+    await once(socket, 'secureConnect');
+    socket.destroy();
+    execFileSync('python3', ['-c', VERIFY_IN_PYTHON, file, HOST, port], { stdio: 'pipe' });
+  }
 });
 
 test('a new certificate reveals only the addresses of its listeners', { skip }, async (t) => {

@@ -18,7 +18,8 @@ static const char *list_names(const struct cert_names *names)
     gnutls_datum_t der;
     size_t at = 0;
 
-    CHECK_OK(cert_generate(names, &crt, &key));
+    CHECK_OK(cert_generate_key(&key));
+    CHECK_OK(cert_generate(names, key, &crt));
     CHECK(gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_DER, &der) == 0);
     CHECK(gnutls_x509_crt_init(&parsed) == 0);
     CHECK(gnutls_x509_crt_import(parsed, &der, GNUTLS_X509_FMT_DER) == 0);
