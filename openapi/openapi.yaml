@@ -6132,7 +6132,9 @@ paths:
       security: [{token: ["admin"]}]
       tags: [cluster]
       summary: Create a cluster with this node as its first member
-      description: The new cluster keeps the contents of the node's shared documents.
+      description: |
+        The new cluster keeps the contents of the node's shared documents. A member of a cluster
+        responds with `409` and `cluster_exists`, unless `if_needed` applies.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -6142,6 +6144,13 @@ paths:
             schema: {$ref: "#/components/schemas/ClusterNew"}
             example: {name: office}
       responses:
+        "200":
+          description: With `if_needed`, the node is a member of the cluster.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {type: object, required: [created], properties: {created: {type: boolean, description: "False if the node already was a member."}}}
+              example: {created: true}
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -6198,8 +6207,9 @@ paths:
         If the cluster rejects the invitation, the response is `403` with the reason.
 
         A node that is already a member of that cluster reconnects to the addresses of the code,
-        even if the code is used or expired, and responds with `204` whether or not a member is
-        reached.
+        even if the code is used or expired, and succeeds whether or not a member is reached. The
+        request is therefore safe to repeat. While an earlier request is still running, the response
+        is `503`.
       parameters:
         - {name: report, in: query, description: "Respond with `200`, the images that the node no longer lists, and the files that have become blobs.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/ContentDigest"}
@@ -6423,7 +6433,7 @@ paths:
       description: |
         A single-use invitation is bound to the first node that uses it, and must be redeemed at
         the node that created it. A reusable invitation admits any number of nodes through any
-        member.
+        member. A repeated request creates another invitation; one that nobody uses expires.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -8520,7 +8530,8 @@ components:
       type: object
       additionalProperties: false
       properties:
-        name: {type: string, minLength: 1, maxLength: 63, default: firn}
+        name: {type: string, minLength: 1, maxLength: 63, description: "A new cluster's default name is `firn`."}
+        if_needed: {type: boolean, description: "Succeed without a change if the node is a member of a cluster with this `name`, or of any cluster if `name` is omitted."}
     ClusterJoin:
       type: object
       additionalProperties: false
@@ -10538,8 +10549,9 @@ components:
         | `channel`, `previous`, `preload` | only in `version_holds`: a channel, its rollback or a preload needs the version |
     JoinReport:
       type: object
-      required: [consumer, unlisted_images, displaced_files, displaced_count, files_compared]
+      required: [already_member, consumer, unlisted_images, displaced_files, displaced_count, files_compared]
       properties:
+        already_member: {type: boolean, description: "The node was a member before this request, and has only reconnected."}
         consumer: {type: boolean, description: "The node is a consumer, so only a full member can add its images."}
         unlisted_images: {type: array, items: {$ref: "#/components/schemas/UnlistedImage"}}
         displaced_files: {type: array, description: "The node's files whose names the cluster has, or has deleted; at most 1,000. The node keeps their content as blobs, and `PUT /files/{name}?hash=` gives one a new name. On a consumer, the array is empty.", items: {$ref: "#/components/schemas/FileEntry"}}

@@ -257,31 +257,24 @@ static void note_files_open_to_members(struct cli *c)
                     "ls --here` lists them.");
 }
 
-/* `name` may be NULL for any cluster. */
-static bool is_member_of(const json_t *cluster, const char *name)
-{
-    return strcmp(api_str(cluster, "state"), "member") == 0 &&
-           (name == NULL || strcmp(api_str(cluster, "name"), name) == 0);
-}
-
 static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
                                 struct errmsg *em)
 {
-    json_auto_t *body = json_object(), *invitation = NULL, *cluster = NULL;
+    json_auto_t *body = json_object(), *invitation = NULL, *result = NULL;
     /* A wrong command line must not leave a cluster behind. */
     enum err e = read_invitation(o, &invitation, em);
     bool may_exist = opts_has(o, "if-needed");
     bool exists;
 
-    if (e == ERR_OK && may_exist)
-        e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
-    exists = is_member_of(cluster, opts_arg(o, 0));
     if (opts_arg(o, 0) != NULL)
         json_object_set_new(body, "name", json_string(opts_arg(o, 0)));
+    if (may_exist)
+        json_object_set_new(body, "if_needed", json_true());
+    if (e == ERR_OK)
+        e = api_call(c, "POST", CLUSTER_PATH, body, &result, em);
+    exists = json_is_false(json_object_get(result, "created"));
     if (exists)
         cli_note(c, "This node is already a member of the cluster.");
-    else if (e == ERR_OK)
-        e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);
     if (e == ERR_OK)
         e = invite(c, invitation, may_exist ? json_boolean(!exists) : NULL, em);
     if (e == ERR_OK && !exists)
@@ -582,15 +575,12 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
                      struct errmsg *em)
 {
     uint64_t start_ms = clock_wall_ms();
-    json_auto_t *before = NULL, *report = NULL;
-    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &before, em);
-    bool was_member = is_member_of(before, NULL), has_relay;
+    json_auto_t *report = NULL;
+    bool has_relay = note_relay(c, api_str(body, "code"));
+    enum err e = api_call_slow(c, "POST", CLUSTER_PATH "/join?report=true",
+                               body, &report, em);
+    bool was_member = api_flag(report, "already_member");
 
-    if (e != ERR_OK)
-        return e;
-    has_relay = note_relay(c, api_str(body, "code"));
-    e = api_call_slow(c, "POST", CLUSTER_PATH "/join?report=true", body,
-                      &report, em);
     if (!has_relay && (strcmp(c->problem, "peer_unreachable") == 0 ||
                        strcmp(c->problem, "peer_timeout") == 0))
         problem_reword(

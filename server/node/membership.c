@@ -110,6 +110,12 @@ bool node_has_cluster(const struct node *n)
     return *node_cluster_secret(n) != '\0';
 }
 
+bool node_is_listed(const struct node *n)
+{
+    return n->cluster.now != NULL &&
+           members_has(n->cluster.now->members, &n->key.id);
+}
+
 bool node_is_online(struct node *n, const struct node_id *id)
 {
     return n->peers != NULL && core_is_reachable(peers_core(n->peers), id);
@@ -514,12 +520,6 @@ static struct cluster_change *new_change(struct node *n, cluster_done_fn *done,
     return x;
 }
 
-static bool is_in_cluster(const struct node *n)
-{
-    return n->cluster.now != NULL &&
-           members_has(n->cluster.now->members, &n->key.id);
-}
-
 static void refuse_second_cluster(struct cluster_change *x)
 {
     struct errmsg em = {0};
@@ -596,7 +596,7 @@ static void found_cluster(struct node *n, const char *name,
 
     if (x == NULL)
         return;
-    if (is_in_cluster(n)) {
+    if (node_is_listed(n)) {
         refuse_second_cluster(x);
         return;
     }
@@ -647,7 +647,7 @@ static void on_joined(const struct join_result *r, void *arg)
         em = &no_response;
     }
     /* This node has no cluster, so the response is from another process. */
-    if (e == ERR_OK && !is_in_cluster(x->node) &&
+    if (e == ERR_OK && !node_is_listed(x->node) &&
         node_id_equal(&r->from->id, &x->node->key.id)) {
         e = ERR_ACCESS;
         em = &is_clone;
@@ -675,7 +675,7 @@ void cluster_enter(struct node *n, const struct join_result *r,
 {
     struct cluster_change *x = new_change(n, done, arg);
 
-    if (x != NULL && !is_in_cluster(n)) {
+    if (x != NULL && !node_is_listed(n)) {
         on_joined(r, x);
         return;
     }
@@ -790,7 +790,7 @@ static void dial_members(struct cluster_change *x, const struct join_code *c,
 {
     struct node *n = x->node;
 
-    if (!is_in_cluster(n))
+    if (!node_is_listed(n))
         join_start(n->cluster.join, n->quic, c, addrs, len, n->name, JOIN_MS,
                    on_joined, x);
     else if (!node_id_equal(&c->founder,
@@ -813,7 +813,7 @@ static void dial_resolved(struct timer *timer, void *arg)
     if (x->node->quic == NULL) {
         err_set(&em, "Peer-to-peer networking (p2p) is off on this node.");
         end_change(x, ERR_CLOSED, &em);
-    } else if (t->invited == 0 && !is_in_cluster(x->node)) {
+    } else if (t->invited == 0 && !node_is_listed(x->node)) {
         err_set(&em,
                 "The host name \"%s\" in the invitation does not resolve to "
                 "another node. Specify the address of a member.",
@@ -901,7 +901,7 @@ static bool lacks_member_link(const struct node *n)
         if (peer != NULL && peer->conn != 0)
             return false;
     }
-    return is_in_cluster(n) && members_len(n->cluster.now->members) > 1;
+    return node_is_listed(n) && members_len(n->cluster.now->members) > 1;
 }
 
 /* Wait for a link to a member, then leave. Immediately after the node has joined or started,
@@ -973,7 +973,7 @@ static enum err check_cluster(const struct node *n, struct errmsg *em)
                     "cluster new`.");
         return ERR_NOT_FOUND;
     }
-    if (is_in_cluster(n))
+    if (node_is_listed(n))
         return ERR_OK;
     err_set(em, "This node was removed from the cluster %s.",
             n->cluster.now->name);
@@ -1107,7 +1107,7 @@ enum err cluster_remove(struct node *n, const struct node_id *id,
     if (e != ERR_OK)
         return e;
     *revoked =
-        is_in_cluster(n) && !keeps_invitations ? revoke_reusable_codes(n) : 0;
+        node_is_listed(n) && !keeps_invitations ? revoke_reusable_codes(n) : 0;
     return cluster_publish(n);
 }
 

@@ -58,6 +58,8 @@ const char *node_cluster_state(const struct node *n);
 
 /* True if the node has a member list or a secret. */
 bool node_has_cluster(const struct node *n);
+/* True if the node has a member list, and is on it. */
+bool node_is_listed(const struct node *n);
 /* If the cluster has a member list, returns true if `id` is on it. Otherwise returns true for
  * this node and for connected peers that have proved they know the secret. */
 bool node_is_member(const struct node *n, const struct node_id *id);

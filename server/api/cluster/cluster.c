@@ -41,7 +41,8 @@ typedef bool loss_check_fn(const struct loss_report *r);
 
 struct cluster_job {
     struct http_job job;
-    char name[CLUSTER_NAME_MAX + 1];
+    char name[CLUSTER_NAME_MAX + 1]; /* input of new; "": none was given */
+    bool may_exist;                  /* input of new */
     /* The result of invite, or the input of join: a code that may be part of a command. */
     char code[2 * JOIN_CODE_SIZE];
     struct invitation_terms terms;
@@ -71,6 +72,7 @@ struct cluster_job {
     struct displaced_files displaced;
     struct long_poll catch_up; /* after a join */
     bool is_consumer;          /* after a join */
+    bool was_member;           /* before new or join */
 };
 
 /* Return true if this node has synced the document with the given node since startup. */
@@ -118,8 +120,15 @@ static void on_changed(enum err e, const struct errmsg *em, void *arg)
 static void new_run(void *arg)
 {
     struct cluster_job *job = arg;
+    struct node *n = job->job.node;
+    bool is_named = *job->name != '\0';
 
-    cluster_new(job->job.node, job->name, on_changed, job);
+    job->was_member = node_is_listed(n);
+    if (job->may_exist && job->was_member && !n->cluster.is_changing &&
+        (!is_named || strcmp(job->name, n->cluster.now->name) == 0))
+        job_finish(&job->job, ERR_OK);
+    else
+        cluster_new(n, is_named ? job->name : "firn", on_changed, job);
 }
 
 static bool has_caught_up(struct long_poll *p)
@@ -170,6 +179,7 @@ static void join_with_report(enum err e, void *arg)
 
     if (job_finish_early(&job->job, e == ERR_CLOSED ? e : ERR_OK))
         return;
+    job->was_member = node_is_listed(job->job.node);
     displaced_prepare(&job->displaced, job->job.daemon);
     e = unlisted_prepare(&job->unlisted, job->job.daemon);
     if (e == ERR_OK)
@@ -789,6 +799,16 @@ static struct cluster_job *new_job(struct call *c, job_fn *run)
     return job;
 }
 
+static void reply_created(struct call *c)
+{
+    const struct cluster_job *job = c->job;
+
+    if (job->job.err == ERR_OK && job->may_exist)
+        reply_json(c, 200, json_pack("{s:b}", "created", !job->was_member));
+    else
+        changed_answered(c);
+}
+
 void handle_cluster_new(struct call *c)
 {
     struct cluster_job *job = new_job(c, new_run);
@@ -804,9 +824,10 @@ void handle_cluster_new(struct call *c)
                        "the name must have 1 to %d bytes, and no tabs or other "
                        "control characters",
                        CLUSTER_NAME_MAX);
-    snprintf(job->name, sizeof job->name, "%s", name != NULL ? name : "firn");
+    snprintf(job->name, sizeof job->name, "%s", name != NULL ? name : "");
+    job->may_exist = json_in_is_true(&in, "if_needed");
     if (json_in_end(&in))
-        call_run_any(c, changed_answered);
+        call_run_any(c, reply_created);
 }
 
 static void read_addresses(struct json_in *in, struct join_addrs *out)
@@ -836,7 +857,8 @@ static void reply_joined(struct call *c)
 
     if (job->job.err == ERR_OK && job->returns_report)
         reply_json(c, 200,
-                   json_pack("{s:O, s:b, s:O, s:o, s:b}", "unlisted_images",
+                   json_pack("{s:b, s:O, s:b, s:O, s:o, s:b}", "already_member",
+                             job->was_member, "unlisted_images",
                              job->unlisted.items, "consumer", job->is_consumer,
                              "displaced_files", job->displaced.items,
                              "displaced_count", json_u64(job->displaced.count),

@@ -74,12 +74,9 @@ test('the response of a proxy does not discredit a token of the cluster', async 
 });
 
 test('a write whose response is lost is sent once, and has an unknown outcome', async (t) => {
-  const fake = await fakeNode(t, {
-    'GET /api/v1/cluster': { json: { state: 'none' } },
-    'POST /api/v1/cluster': (request) => request.socket.destroy(),
-  });
+  const fake = await fakeNode(t, { 'POST /api/v1/cluster': (request) => request.socket.destroy() });
   await fake.fails(['cluster', 'new', '--if-needed'], code.failed, /The outcome is unknown: the node may have/);
-  assert.deepEqual(fake.requests.map(({ method }) => method), ['GET', 'POST']);
+  assert.deepEqual(fake.requests.map(({ method }) => method), ['POST']);
 });
 
 test('the command line is checked before any request is sent', async (t) => {

@@ -335,6 +335,27 @@ test('the access rule applies to every kind of node, for blobs and documents', a
   }
 });
 
+test('each request of a set-up over REST can be sent twice', async (t) => {
+  const [atlas, birch] = await Promise.all([start(t), start(t)]);
+  const create = (node, json) => node.api('POST', '/cluster', { json: { if_needed: true, ...json } });
+  assert.deepEqual(await create(atlas, { name: 'fleet' }), { created: true });
+  const { id } = await atlas.api('GET', '/docs/metadata');
+  assert.deepEqual(await create(atlas, { name: 'fleet' }), { created: false });
+  assert.deepEqual(await create(atlas), { created: false });
+  for (const json of [{ name: 'other', if_needed: true }, { name: 'fleet' }]) {
+    const { status, body } = await atlas.call('POST', '/api/v1/cluster', { json });
+    assert.deepEqual([status, body.code], [409, 'cluster_exists']);
+  }
+
+  await atlas.api('POST', '/cluster/invitations');
+  const { code } = await atlas.api('POST', '/cluster/invitations');
+  for (const isRepeated of [false, true])
+    assert.equal((await birch.api('POST', '/cluster/join?report=true', { json: { code } })).already_member, isRepeated);
+  assert.deepEqual(await create(birch, { name: 'fleet' }), { created: false });
+  await until('both nodes list each other', () => areTogether([atlas, birch]));
+  assert.equal((await birch.api('GET', '/docs/metadata')).id, id);
+});
+
 test('with cluster.secret, the settings determine the cluster', async (t) => {
   const node = await Firnd.start(t);
   for (const args of [['new'], ['invite'], ['remove', node.id]]) {

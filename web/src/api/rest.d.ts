@@ -19,7 +19,7 @@ declare namespace Rest {
   type MemberStorageProblem = "full" | "stalled";
   type MemberConsumer = boolean;
   type MemberRole = "leader" | "voter" | "member" | "ephemeral";
-  type ClusterNew = { "name"?: string };
+  type ClusterNew = { "name"?: string; "if_needed"?: boolean };
   type ClusterJoin = { "code": string; "addresses"?: (string)[] };
   type Invitation = { "id": string; "made_by": string; "created": string; "expires": string; "reusable": boolean; "ephemeral": boolean; "consumer"?: boolean; "replace"?: boolean; "used_by": string | null; "used"?: string | null; "created_by"?: Creator };
   type InvitationAdd = { "expires_s"?: number; "reusable"?: boolean; "ephemeral"?: boolean; "replace"?: boolean; "consumer"?: boolean; "addresses"?: (string)[] };
@@ -168,7 +168,7 @@ declare namespace Rest {
   type ImageUsers = ({ "node": string; "name": string | null; "open": boolean; "used": string })[];
   type Hold = { "kind": HoldKind; "name": string | null; "hash": Hash; "release": string | null };
   type HoldKind = "file" | "folder" | "tag" | "document" | "pin" | "base" | "image" | "configuration" | "overlay" | "use" | "cache" | "rollout" | "channel" | "previous" | "preload" | "doubt" | "share";
-  type JoinReport = { "consumer": boolean; "unlisted_images": (UnlistedImage)[]; "displaced_files": (FileEntry)[]; "displaced_count": number; "files_compared": boolean };
+  type JoinReport = { "already_member": boolean; "consumer": boolean; "unlisted_images": (UnlistedImage)[]; "displaced_files": (FileEntry)[]; "displaced_count": number; "files_compared": boolean };
   type UnlistedImage = { "name": ImageWord; "version": ImageWord; "hash": Hash; "size": number; "conflict": boolean; "add": string; "release": string };
   type Drain = { "node": string; "state": "none" | "copying" | "blocked" | "done"; "safe": boolean; "inventory": "complete" | "pending" | "consumer" | "offline" | "unsupported"; "loss_count": number; "loss_bytes": number; "copied_bytes"?: number; "losses": ({ "kind": HoldKind; "name": string; "size": number; "count": number; "state": "copying" | "no_source" | "node_offline" | "no_space" | "no_node" | "refused" | "failed" | "damaged" | "conflict" | "not_shared"; "reason": string })[]; "overlay_count": number; "overlays": ({ "name": ImageWord; "version": ImageWord; "path": string | null })[]; "images": number; "remaining": number; "remaining_bytes": number; "at_risk": number; "configurations_at_risk": number; "configurations": (string)[]; "stale"?: boolean; "items": ({ "name": ImageWord; "version": ImageWord; "size": number; "wanted": number; "placed": number; "elsewhere": number; "online_elsewhere": number; "state": "copying" | "no_source" | "node_offline" | "no_space" | "no_node"; "reason": string })[] };
   type ImageFacts = { "signature"?: string; "hash"?: Hash; "os"?: string | null; "arch"?: string | null; "description"?: string | null; "labels"?: Record<string, string | null> | null; "parent"?: ImageParent };

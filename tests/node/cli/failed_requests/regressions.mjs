@@ -9,7 +9,6 @@ export const REGRESSIONS = {
   'images rollback web:stable (during a preload)': { 'GET /images/web/stable/rollout': ERROR },
   'images promote web:2 stable (with an empty key)': { 'GET /images/web/2 #2': ERROR },
   'publish app notes (with an empty key)': { 'GET /configs/app/revisions': ERROR },
-  'cluster new --if-needed': { 'GET /cluster': ERROR },
   'cluster leave --stay-closed (an image has no other replica)': { 'GET /cluster': ERROR, 'GET /cluster/members/$atlas/drain': ERROR },
   'config set log.level=debug': { 'GET /node': ERROR },
 
