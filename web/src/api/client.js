@@ -17,6 +17,8 @@ export class Problem extends Error {
     this.hint = advice;
     this.details = details;
     this.file = document.file; // foreign_file: the current version
+    /** @type {import('../state/conflicts.js').Conflict | undefined} */
+    this.conflict = undefined;
     this.waitS = 0; // too_many_failures: until the next attempt
   }
 }
@@ -244,9 +246,11 @@ export async function callBytes(path, most) {
  * @param {Path<Read, unknown>} path
  * @param {Read} [body]
  * @param {string} [version]
+ * @param {Options} [options]
  * @returns {Promise<{ json: Read, version: string }>}
  */
-export const callVersion = (method, path, body, version) => callJson(method, path, body, version ? { 'If-Match': version } : {});
+export const callVersion = (method, path, body, version, options) =>
+  callJson(method, path, body, version ? { 'If-Match': version } : {}, options);
 
 /**
  * The lines of a verbose health check, also of a failed one (503).

@@ -4,11 +4,13 @@ import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hook
 import { html } from 'htm/preact';
 import { asProblem } from '../api/client.js';
 import { visible } from '../lib/format.js';
+import { newGuard } from '../state/conflicts.js';
 import { wantedLogin, whyNot } from '../state/login.js';
 import { complain, say } from '../state/page.js';
 /** @import { ComponentChildren } from 'preact' */
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
+/** @import { Conflict, Guard } from '../state/conflicts.js' */
 /** @import { Pager as PagedList } from '../state/loading.js' */
 
 // ---- icons ------------------------------------------------------------------
@@ -330,8 +332,9 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
  * @property {string} [confirm] the label of the submit button; without it, there is only Close
  * @property {boolean} [danger]
  * @property {boolean} [isWide]
- * @property {(answer: Answer, form: FormData) => unknown} [run] performs the action before the
- *   dialog closes; if it rejects, the dialog shows the error and keeps the input
+ * @property {(answer: Answer, form: FormData, guard: Guard) => unknown} [run] performs the action before the
+ *   dialog closes; if it rejects, the dialog shows the error and keeps the input. A change that could overwrite
+ *   another goes through `guard`. After a conflict, the user can cancel, or call `run` again for the current state.
  */
 /** @typedef {Record<string, string>} Answer the fields of the form by name */
 /** @typedef {Question & { id: number, resolve: (answer: Answer | null) => void }} OpenQuestion */
@@ -372,8 +375,11 @@ export function closeDialog(answer = null) {
 /** @param {{ q: OpenQuestion }} props */
 function OpenDialog({ q }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
-  const [error, setError] = useState(/** @type {Problem | null} */ (null));
+  const [error, setError] = useState(/** @type {FormError | null} */ (null));
   const [isBusy, setBusy] = useState(false);
+  const [guard] = useState(newGuard);
+  const isEdited = useRef(false); // since the latest submission
+  const conflict = error?.conflict;
   // A dialog is no longer modal after the login form has replaced the page.
   const isHidden = wantedLogin.value !== null;
   useLayoutEffect(() => (isHidden ? dialog.current?.close() : dialog.current?.showModal()), [isHidden]);
@@ -384,10 +390,13 @@ function OpenDialog({ q }) {
     if (isBusy || !q.confirm || event.currentTarget.querySelector('.no-submit, .not-ready')) return;
     const form = new FormData(event.currentTarget);
     const answer = Object.fromEntries([...form].map(([name, value]) => [name, String(value)]));
+    conflict?.accept();
+    isEdited.current = false;
     setBusy(true);
     try {
-      await q.run?.(answer, form);
-      if (question.value === q) closeDialog(answer);
+      await q.run?.(answer, form, guard);
+      if (isEdited.current) setError({ message: 'The change was made without your latest input.' });
+      else if (question.value === q) closeDialog(answer);
     } catch (failure) {
       if (question.value === q) setError(asProblem(failure));
       else complain(failure, `“${q.confirm}”`); // the user has closed the dialog
@@ -399,17 +408,24 @@ function OpenDialog({ q }) {
     event.preventDefault();
     closeDialog();
   };
+  // Other input may concern another item, so it is no answer to the conflict.
+  const edited = () => {
+    isEdited.current = true;
+    if (conflict) setError(null);
+  };
+  /** The second click of a double click is no answer either. @param {MouseEvent} event */
+  const ignoreRepeat = (event) => event.detail > 1 && event.preventDefault();
   return html`
     <dialog ref=${dialog} class=${`dialog ${q.isWide ? 'wide' : ''}`} aria-labelledby="dialog-title"
       onCancel=${cancel}>
-      <form onSubmit=${submit}>
+      <form onSubmit=${submit} onInput=${edited}>
         <h2 id="dialog-title">${q.title}</h2>
         ${q.body}
         <${FormErrorText} error=${error} />
         <div class="dialog-actions">
-          <${Button} onClick=${cancel}>${q.confirm ? 'Cancel' : 'Close'}</${Button}>
-          ${q.confirm && html`<${Button} type="submit" kind=${q.danger ? 'danger' : 'primary'}
-            aria-busy=${isBusy}>${q.confirm}</${Button}>`}
+          <${Button} onClick=${cancel}>${conflict ? 'Leave it as it is' : q.confirm ? 'Cancel' : 'Close'}</${Button}>
+          ${q.confirm && html`<${Button} type="submit" kind=${q.danger || conflict ? 'danger' : 'primary'} onClick=${conflict && ignoreRepeat}
+            aria-busy=${isBusy}>${!conflict ? q.confirm : conflict.was ? `${q.confirm} anyway` : 'Replace it'}</${Button}>`}
         </div>
       </form>
     </dialog>`;
@@ -435,7 +451,7 @@ export function Dialog() {
 export const withCode = (text) => visible(text).split(/(?<![^ (])`([^`]+)`(?![^ ).,;:?])/)
   .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
 
-/** @typedef {{ message: string, hint?: string, details?: string }} FormError */
+/** @typedef {{ message: string, hint?: string, details?: string, conflict?: Conflict }} FormError */
 
 /**
  * The advice for an error, and its technical cause behind "Details".
@@ -458,13 +474,22 @@ export const ProblemBox = ({ problem, doing, onRetry }) => html`
         Try again</button>`}
   </div>`;
 
+/** It takes the focus, so that a repeated Enter does not accept the conflict. @param {{ of: Conflict }} props */
+function BothStates({ of }) {
+  const list = useRef(/** @type {HTMLElement | null} */ (null));
+  useLayoutEffect(() => list.current?.focus(), [of]);
+  return html`
+    <dl class="conflict note warn" tabindex="0" ref=${list}>${[['Before', of.was], ['Now', of.now]].map(([name, text]) => html`
+      <${Fact} name=${name}>${text ? text.split('\n').map((line) => html`<p>${visible(line)}</p>`) : 'Does not exist'}<//>`)}</dl>`;
+}
+
 /**
- * An error below a form.
+ * An error below a form. A conflict shows both states.
  * @param {{ error: FormError | null, id?: string }} props
  */
 export const FormErrorText = ({ error, id }) => error && html`
   <div class="form-error" id=${id} role="alert">
-    ${withCode(error.message)}<${Advice} of=${error} /></div>`;
+    ${withCode(error.message)}<${Advice} of=${error} />${error.conflict && html`<${BothStates} of=${error.conflict} />`}</div>`;
 
 // ---- lists ------------------------------------------------------------------
 
