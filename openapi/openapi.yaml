@@ -2503,7 +2503,12 @@ paths:
         because it was added up to an hour after that host was last seen. If the current
         channels cannot be read, nothing is deleted, and the response is `503`. If a full disk has kept
         the node from storing changes to images, the response is `507`.
+
+        A dry run has an `ETag`. With that value in `If-Match`, the request fails if the rule would
+        now delete other versions.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
         - name: keep_last
           in: query
           required: true
@@ -2520,7 +2525,9 @@ paths:
       responses:
         "200":
           description: All versions, from the lowest to the highest.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            ETag: {description: Only in a dry run. It covers the versions that would be deleted., schema: {type: string}}
           content:
             application/json:
               schema:
@@ -2576,6 +2583,7 @@ paths:
                   - {name: debian, version: "12.4", deleted: false, reasons: [last], channels: [], in_use: []}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}

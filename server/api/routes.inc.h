@@ -288,10 +288,10 @@ ROUTE("GET", V1 "/images", "listImages",
       .shows_fleet = true)
 ROUTE("GET", V1 "/image-history/{name}", "getImageHistory", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_history, .rule = RULE_BY_PATH)
-ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages",
-      "keep_last dry_run delete_unsigned", BODY_NONE, SCOPE_IMAGES_WRITE,
-      handle_image_keep, .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
-      .consumer_cannot = "change images")
+ROUTE_IF("DELETE", V1 "/images/{name}", "deleteOldImages",
+         "keep_last dry_run delete_unsigned", BODY_NONE, SCOPE_IMAGES_WRITE,
+         handle_image_keep, .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
+         .consumer_cannot = "change images")
 ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "channel fallback",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_get, .rule = RULE_BY_PATH,
       .shows_fleet = true)

@@ -52,6 +52,7 @@ struct keep_job {
     json_t *histories;
     json_t *reasons, *channels, *previous_of; /* json_verdict() takes them */
     bool is_stale;
+    char etag[ETAG_MAX];
 };
 
 /* ---- on the loop: a verdict as JSON ---------------------------------------*/
@@ -233,6 +234,36 @@ static void log_deletion(const struct keep_job *k)
     }
 }
 
+static struct retention_rule rule_of(const struct keep_job *k)
+{
+    return (struct retention_rule){k->job.daemon->fleet->images, k->name,
+                                   k->last, k->deletes_unsigned};
+}
+
+/* The ETag covers the versions that the rule would delete now, so that a client can make the deletion
+ * depend on its dry run. ERR_MISMATCH if the request's condition fails; ERR_NOT_FOUND, ERR_NOMEM */
+static enum err check_plan(struct keep_job *k)
+{
+    const struct retention_rule rule = rule_of(k);
+    json_t *doomed = json_array();
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && retention_next(&rule, &k->verdict)) {
+        e = find_reasons(k);
+        if (json_array_size(k->reasons) == 0)
+            doomed = json_push(doomed, json_string(k->verdict.version));
+        json_decref(k->reasons);
+        json_decref(k->channels);
+        json_decref(k->previous_of);
+    }
+    if (etag_of_json(doomed, k->etag) != ERR_OK || e != ERR_OK)
+        return ERR_NOMEM;
+    if (k->verdict.version[0] == '\0')
+        return ERR_NOT_FOUND;
+    k->verdict = (struct retention_verdict){0};
+    return job_check(&k->job, k->etag) ? ERR_OK : ERR_MISMATCH;
+}
+
 static void continue_job(enum err e, void *arg);
 
 static void on_version_deleted(enum err e, void *arg)
@@ -250,8 +281,7 @@ static void on_version_deleted(enum err e, void *arg)
 static void continue_job(enum err e, void *arg)
 {
     struct keep_job *k = arg;
-    const struct retention_rule rule = {k->job.daemon->fleet->images, k->name,
-                                        k->last, k->deletes_unsigned};
+    const struct retention_rule rule = rule_of(k);
 
     if (!job_is_open(&k->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
         job_finish(&k->job, e);
@@ -288,6 +318,8 @@ static void on_synced(enum err e, void *arg)
         e = ERR_UNREACHABLE;
     if (e == ERR_OK)
         e = find_unreported(k);
+    if (e == ERR_OK)
+        e = check_plan(k);
     if (e != ERR_OK) {
         job_finish(&k->job, e);
         return;
@@ -371,6 +403,8 @@ static void reply_kept(struct call *c)
                       k->name, k->job.em.text);
     else
         reply_err(c, k->job.err, SUBJECT_NODE, &k->job.em);
+    if (k->is_dry_run)
+        reply_etag(c, k->etag, ETAG_PARTIAL);
 }
 
 static bool read_last(struct call *c, uint64_t *out)

@@ -176,6 +176,17 @@ test('a single node', async (t) => {
     await expect(404, get(node, '/tags/new'));
   });
 
+  await t.test('the deletion of old versions can depend on its dry run', async () => {
+    const path = '/images/old?keep_last=1';
+    await addVersions(node, 'old', [1, 2]);
+    const { etag } = await expect(200, send(node, 'DELETE', `${path}&dry_run=true`));
+    await addVersions(node, 'old', [3]);
+    const refused = await expect(412, send(node, 'DELETE', path, undefined, match(etag)));
+    assert.equal((await get(node, '/images?name=old')).json.items.length, 3);
+    const { json } = await expect(200, send(node, 'DELETE', path, undefined, match(refused.etag)));
+    assert.deepEqual(json.items.map((it) => it.deleted), [true, true, false]);
+  });
+
   await t.test('each resource has an ETag, and one of several writers wins', async () => {
     await addVersions(node, 'os', [1, 2, 3]);
     await expect(412, send(node, 'PUT', '/images/os/1', 'disk 1', noneMatch('*')));
