@@ -278,8 +278,8 @@ test('the page Images', { skip: missing }, async (t) => {
     await open();
     await move(barn, '5');
     await press('Roll back');
-    await dialog.getByText('The channel has moved since this dialog was opened').waitFor();
-    await confirm('Cancel');
+    await dialog.getByText('The channel stable has changed in the meantime').waitFor();
+    await confirm('Leave it as it is');
     assert.equal(await target(), '5');
     await goTo(page, 'Images');
   });

@@ -63,8 +63,8 @@ test('rollouts', { skip: missing }, async (t) => {
     await press(page, 'Add rollout');
     await dialog.getByLabel('Image').fill('web');
     await press(dialog, 'Add');
-    await shows(dialog, /This channel already has a rollout/);
-    await press(dialog, 'Cancel');
+    await shows(dialog, /The rollout of web:stable already exists/);
+    await press(dialog, 'Leave it as it is');
     assert.match(page.complaints.pop(), /412/);
   });
 

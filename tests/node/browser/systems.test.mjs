@@ -105,8 +105,9 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await button('Roll back to revision 2').click();
     await dialog.getByText('This revision was rolled back.').waitFor();
     await publish('fourth');
-    await confirm('Roll back');
-    await page.getByText('The configuration has a newer revision').waitFor();
+    await dialog.getByRole('button', { name: 'Roll back' }).click();
+    await dialog.getByText('The configuration nginx has changed in the meantime').waitFor();
+    await confirm('Leave it as it is');
     assert.equal((await atlas.api('GET', '/configs/nginx', { headers })).revision, 4);
   });
 

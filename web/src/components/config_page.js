@@ -4,7 +4,7 @@ import { byUrgency, currentOf, followerTones, isSame, previousOf, progressOf, sh
 import { count, signersText, size, visible } from '../lib/format.js';
 import { someOf } from '../lib/images.js';
 import { pollMs } from '../lib/rollouts.js';
-import { call, callAll, once } from '../api/client.js';
+import { call, callAll, find, once } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
 import { useHint, useLoad } from '../state/loading.js';
@@ -18,6 +18,7 @@ import { Card, Empty, Page, Pending, Table, Tabs, useFocusAfterLink } from './pa
 import { RolloutCard } from './rollouts.js';
 import { readIsProtected, SignedCommand } from './signing.js';
 /** @import { Columns } from './lists.js' */
+/** @import { Guard } from '../state/conflicts.js' */
 /** @import { Counts, Follower } from '../lib/configs.js' */
 
 const scope = 'configs:publish';
@@ -58,16 +59,15 @@ const readRevisions = (name) => callAll((filter) => routes.configRevisions(name,
 // ---- actions ----------------------------------------------------------------
 
 /**
- * Sends a change that fails if another revision was published after `current` was shown.
- * @type {(method: string, path: string, current: Rest.Revision, body?: unknown) => Promise<boolean>}
+ * Changes a configuration, if `shown` is still its newest revision. A change without a body deletes it.
+ * @type {(guard: Guard, name: string, shown: Rest.Revision, path: string, body?: object) => Promise<unknown>}
  */
-const changeIfCurrent = (method, path, current, body) =>
-  edit(call(method, path, body, { ...once(), 'If-Match': `"${current.revision}"` })).then(() => true, (error) => {
-    if (error.code === 'precondition_failed') say('The configuration has a newer revision', 'Check it before you repeat the change.');
-    else if (error.code === 'config_unreplicated') say('The revision was published', error.hint);
-    else throw error;
-    return false;
-  });
+const changeIfNewest = (guard, name, shown, path, body) => edit(guard({
+  what: `The configuration ${name}`, shown, wanted: body ? undefined : '', etagOf: (it) => `"${it.revision}"`,
+  read: async () => (await find(call('GET', routes.configRevisions(name, { limit: 1 })), 'config_not_found'))?.items[0],
+  describe: (it) => `Revision ${it.revision}, content ${it.hash.slice(0, 10)}\n${[it.by, it.message].filter(Boolean).join(': ')}`,
+  write: (condition) => call(body ? 'POST' : 'DELETE', path, body, { ...once(), ...condition }),
+}));
 
 /** @type {(name: string, to: Rest.Revision, revisions: Rest.Revision[]) => Promise<unknown>} */
 const rollBack = async (name, { revision, rolled_back: isUndone }, revisions) => ask({
@@ -79,10 +79,11 @@ const rollBack = async (name, { revision, rolled_back: isUndone }, revisions) =>
     ${revisions.some((it) => it.signatures) || await readIsProtected('config', name)
       ? html`<${SignedCommand} words=${['publish', '--rollback', name, `${revision}`]} />`
       : html`<${Field} label="Message (optional)" name="message" />`}`,
-  async run({ message }) {
-    if (await changeIfCurrent('POST', routes.configRollback(name), revisions[0], { revision, message: message || undefined }))
-      say(`${name} was rolled back to revision ${revision}`);
-  },
+  run: ({ message }, _, guard) => changeIfNewest(guard, name, revisions[0], routes.configRollback(name),
+    { revision, message: message || undefined }).then(() => say(`${name} was rolled back to revision ${revision}`), (error) => {
+    if (error.code !== 'config_unreplicated') throw error;
+    say('The revision was published', error.hint);
+  }),
 });
 
 const noPrevious = 'No earlier revision is known to work.';
@@ -101,9 +102,9 @@ const deleteConfig = (name, current, running) => confirmLoss({
   title: `Delete the configuration ${name}?`, confirm: 'Delete',
   lost: html`<p>All its revisions are deleted on all nodes, and cannot be restored. Followers keep the files that they have.</p>
     ${running.length > 0 && html`<p><strong>${name} is in use</strong> on ${someOf([...new Set(running.map(nodeNameOf))])}.</p>`}`,
-  async run() {
-    const path = routes.configuration(name, { force: running.length ? 'true' : '' });
-    if (await changeIfCurrent('DELETE', path, current)) go('configurations');
+  async run(_, __, guard) {
+    await changeIfNewest(guard, name, current, routes.configuration(name, { force: running.length ? 'true' : '' }));
+    go('configurations');
   },
 });
 

@@ -14,6 +14,7 @@ import { endPreload, pairsOf, rollBack } from './images/image_actions.js';
 import { word } from './images/image_add.js';
 import { Card, Pending, Table } from './page.js';
 import { HostCounts, Release } from './release.js';
+/** @import { Guard } from '../state/conflicts.js' */
 /** @import { Columns } from './lists.js' */
 
 const scope = 'images:write';
@@ -24,6 +25,13 @@ const scope = 'images:write';
 const whereField = (rule) => html`<${Field} label="Labels of the targets" name="where" placeholder="role=hv"
   defaultValue=${pairsOf(rule?.where).join(', ')} hint="Without labels, all nodes are targets." />`;
 
+/** Changes the rollout of a channel, if its targets are still those of `shown`.
+ * @type {(guard: Guard, method: string, of: { name: string, channel?: string }, shown: Rest.Rollout | null, body?: object) => Promise<unknown>} */
+const changeRule = (guard, method, of, shown, body) => edit(guard({
+  what: `The rollout of ${of.name}:${of.channel}`, shown, read: routes.rollout(of), wanted: body ? undefined : '',
+  describe: (rule) => `Targets: ${targetsText(rule)}`, write: (condition) => call(method, routes.rollout(of), body, condition),
+}));
+
 /** @param {{ name?: string }} props */
 export const AddRollout = ({ name }) => html`
   <${Button} kind="small" icon="plus" scope=${scope} onClick=${() => ask({
@@ -31,17 +39,14 @@ export const AddRollout = ({ name }) => html`
     body: html`<p>Each target holds the version that the channel points to. Consumers can be targets.</p>
       <${Field} label="Image" name="name" ...${word} defaultValue=${name} />
       <${Field} label="Channel" name="channel" ...${word} defaultValue="stable" />${whereField()}`,
-    run: (it) => edit(call('PUT', routes.rollout({ name: it.name, channel: it.channel }),
-      { where: parseLabels(it.where) }, { 'If-None-Match': '*' })).catch((error) => {
-      throw error.code === 'precondition_failed' ? new Error('This channel already has a rollout.') : error;
-    }),
+    run: (it, _, guard) => changeRule(guard, 'PUT', { name: it.name, channel: it.channel }, null, { where: parseLabels(it.where) }),
   })}>Add rollout<//>`;
 
 /** @param {Rest.Rollout} it */
 const ruleMenu = (it) => html`<${Menu} label=${`More for the rollout of ${rolloutName(it)}`} items=${[
   { label: 'Change labels…', scope, run: () => ask({
     title: `Rollout of ${rolloutName(it)}`, confirm: 'Save', body: whereField(it),
-    run: ({ where }) => edit(call('PATCH', routes.rollout(it), { where: parseLabels(where) })),
+    run: ({ where }, _, guard) => changeRule(guard, 'PATCH', it, it, { where: parseLabels(where) }),
   }) },
   { label: it.background ? 'Run at full speed' : 'Run in the background', scope, doing: 'Changing the rollout',
     run: () => edit(call('PATCH', routes.rollout(it), { background: !it.background })) },
@@ -49,7 +54,7 @@ const ruleMenu = (it) => html`<${Menu} label=${`More for the rollout of ${rollou
   { label: 'Remove…', scope, danger: true, run: () => confirmLoss({
     title: `Remove the rollout of ${rolloutName(it)}?`, confirm: 'Remove',
     lost: 'Its downloads stop, and its copies become cached files. The channel stays.',
-    run: () => edit(call('DELETE', routes.rollout(it))),
+    run: (_, __, guard) => changeRule(guard, 'DELETE', it, it),
   }) },
 ]} />`;
 

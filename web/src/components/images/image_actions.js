@@ -1,7 +1,7 @@
 // The dialogs that change an image: placement, channels, prefetching and deletion.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, visible } from '../../lib/format.js';
+import { count, size, visible } from '../../lib/format.js';
 import { isSignedImage, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
 import { parseLabels } from '../../lib/input.js';
 import { call, callVersion, find, once } from '../../api/client.js';
@@ -17,6 +17,7 @@ import { Freed } from './image_freed.js';
 import { Choices } from '../lists.js';
 import { Pending, Required } from '../page.js';
 import { readIsProtected, SignedCommand } from '../signing.js';
+/** @import { Guard } from '../../state/conflicts.js' */
 
 // ---- placement --------------------------------------------------------------
 
@@ -59,18 +60,28 @@ function PlacementForm({ of, isForLater }) {
       choices=${[{ value: 'true', text: 'Also apply this to versions that are added later', isOn: isForLater }]} />`}`;
 }
 
+/** @type {(policy: Pick<Rest.Placement, 'replicas' | 'where' | 'spread'>) => string} */
+const policyText = ({ replicas, where, spread }) =>
+  [`replicas: ${replicas ?? 'default'}`, ...pairsOf(where), spread && `spread by ${spread}`].filter(Boolean).join(', ');
+
+/** @param {Rest.Placement} it */
+const placementText = ({ auto, later, ...own }) => [`This version: ${policyText(own)}`, later && `Later versions: ${policyText(later)}`,
+  auto && `By usage: ${policyText({ ...auto, replicas: auto.minimum })}, ${count(auto.unused_after_s / day, 'day')}`].filter(Boolean).join('\n');
+
 /** @type {(im: Rest.Image, of: Rest.Placement, isForLater?: boolean) => Promise<unknown>} */
 export const changePlacement = (im, of, isForLater) => ask({
-  title: `Placement of ${refOf(im)}`, confirm: 'Save', body: html`<${PlacementForm} of=${of} isForLater=${isForLater} />`,
-  run({ kind, count: number, days, where, spread, later }) {
-    const path = routes.placement(im.name, im.version, { later, auto: kind === 'none' && of.auto ? 'true' : '' });
-    if (kind === 'none') return changeImages(call('DELETE', path));
-    return changeImages(call('PUT', path, {
-      replicas: kind === 'count' ? Number(number) : kind,
-      where: parseLabels(where), spread: spread?.trim() || null,
-      ...kind === 'auto' && { minimum: Number(number), unused_after_s: Math.round(Number(days) * day) },
-    }));
-  },
+  title: `Placement of ${refOf(im)}`, confirm: 'Save', body: html`<${PlacementForm} of=${{ ...of, ...isForLater && of.later }} isForLater=${isForLater} />`,
+  run: ({ kind, count: number, days, where, spread, later }, _, guard) => guard({
+    what: 'The placement', shown: of, read: routes.placement(im.name, im.version), describe: placementText,
+    write(condition, current) {
+      const path = routes.placement(im.name, im.version, { later, auto: kind === 'none' && current?.auto ? 'true' : '' });
+      return changeImages(kind === 'none' ? call('DELETE', path, undefined, condition) : call('PUT', path, {
+        replicas: kind === 'count' ? Number(number) : kind,
+        where: parseLabels(where), spread: spread?.trim() || null,
+        ...kind === 'auto' && { minimum: Number(number), unused_after_s: Math.round(Number(days) * day) },
+      }, condition));
+    },
+  }),
 });
 
 /** @param {Rest.Image} im */
@@ -97,10 +108,16 @@ const vmsStay = 'Running VMs keep their disks.';
 export const readHistory = async (name) =>
   (await find(call('GET', routes.imageHistory(name)), 'image_not_found'))?.channels ?? [];
 
-/** With `etag`, the move fails if the channel has changed.
- * @type {(name: string, channel: string, version: string, etag?: string) => Promise<void>} */
-async function setChannel(name, channel, version, etag) {
-  await changeImages(call('PUT', routes.image(name, channel), { version }, { ...once(), ...etag && { 'If-Match': etag } }));
+/** A channel as the item of a guard. `shown` is the version that it pointed to.
+ * @param {string} name @param {string} channel @param {Rest.Image} [shown] */
+const channelItem = (name, channel, shown) => ({
+  what: `The channel ${channel}`, shown, read: routes.image(name, channel), describe: (/** @type {Rest.Image} */ im) => `Version ${im.version}`,
+});
+
+/** @type {(guard: Guard, name: string, channel: string, version: string, shown?: Rest.Image) => Promise<void>} */
+async function setChannel(guard, name, channel, version, shown) {
+  await changeImages(guard({ ...channelItem(name, channel, shown), wanted: `Version ${version}`,
+    write: (condition) => call('PUT', routes.image(name, channel), { version }, { ...once(), ...condition }) }));
   say(`${name}:${channel} now points to ${version}`);
 }
 
@@ -132,12 +149,12 @@ export async function promote(im, versions) {
   return ask({
     title: `Promote ${refOf(im)}`, confirm: 'Promote',
     body: html`<${PromoteForm} im=${im} versions=${versions} needsKey=${isSignedImage(versions) || await readIsProtected('image', im.name)} />`,
-    async run({ channel }) {
+    async run({ channel }, _, guard) {
       if (channel === 'latest' || versions.some((it) => it.version === channel))
         throw new Error(`“${channel}” names a version. Choose another name for the channel.`);
       // The image may have been signed since the dialog was opened.
       if (isSignedImage(await readVersions(im.name))) throw new Error(`${im.name} is signed. Open this dialog again.`);
-      return setChannel(im.name, channel, im.version);
+      return setChannel(guard, im.name, channel, im.version, versions.find((it) => it.channels.includes(channel)));
     },
   });
 }
@@ -158,7 +175,10 @@ function RollBackForm({ im, channel, needsKey, previous, choices }) {
 export const endPreload = (it) => ask({
   title: `End the preload of ${it.name}:${it.version}?`, confirm: 'End preload',
   body: html`<p>The targets stop fetching this version. The channel ${it.channel} stays as it is.</p>`,
-  run: () => edit(call('PATCH', routes.rollout(it, { version: it.version }), { preload: null })),
+  run: (_, __, guard) => edit(guard({
+    what: 'The preload', shown: it, read: routes.rollout(it), wanted: '', describe: (rule) => (rule.preloading ? `Version ${rule.version}` : ''),
+    write: (condition) => call('PATCH', routes.rollout(it), { preload: null }, condition),
+  })),
 });
 
 /** @type {(name: string, channel: string) => Promise<unknown>} */
@@ -166,8 +186,7 @@ export async function rollBack(name, channel) {
   const [preload] = await withTargets((await readRules()).filter((it) => it.name === name && it.channel === channel && it.preloading));
   // The channel has not moved yet, so ending the preload is the rollback, unless its promotion has died.
   if (preload?.preloading && (preload.attended || preload.promotion === false)) return endPreload(preload);
-  // The ETag is read before the history, so the move fails if the channel has moved since either.
-  const { json: im, version: etag } = await callVersion('GET', routes.image(name, channel));
+  const im = await call('GET', routes.image(name, channel));
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
   const targets = rollbackTargets(channel, im.version, versions, history);
   if (!targets.choices.length) throw new Error('No earlier version exists.');
@@ -176,20 +195,28 @@ export async function rollBack(name, channel) {
     title: `Roll back ${name}:${channel}`, confirm: 'Roll back',
     body: html`<${RollBackForm} im=${im} channel=${channel} needsKey=${needsKey} ...${targets} />
       ${preload && html`<p>The preload of ${preload.version} also ends.</p>`}`,
-    run: ({ version }) => setChannel(name, channel, version, etag).catch((error) => {
-      throw error.code === 'precondition_failed'
-        ? new Error('The channel has moved since this dialog was opened. Cancel, and check its history.') : error;
-    }),
+    run: ({ version }, _, guard) => setChannel(guard, name, channel, version, im),
   });
 }
 
-/** Deletes a version or a channel. @type {(name: string, version: string, hash?: string | null) => Promise<Rest.ImageDeletion>} */
-const deleteImage = (name, version, hash) => call('DELETE', routes.image(name, version, { hash, report: 'true' }));
+/** Deletes a channel of `im`, or without one the version. There is no report if it has already been deleted.
+ * @type {(guard: Guard, im: Rest.Image, channel?: string, hash?: string | null) => Promise<Rest.ImageDeletion | null | undefined>} */
+function deleteImage(guard, im, channel, hash) {
+  /** @param {Record<string, string>} [condition] */
+  const write = (condition) => find(call('DELETE', routes.image(im.name, channel ?? im.version, { hash, report: 'true' }),
+    undefined, condition), 'image_not_found');
+  if (channel) return guard({ ...channelItem(im.name, channel, im), wanted: '', write });
+  // The ETag describes only one of two conflicting contents.
+  return im.conflict ? write() : guard({
+    what: refOf(im), shown: im, read: routes.image(im.name, im.version), wanted: '', write,
+    describe: (it) => `Content ${it.hash.slice(0, 10)}, ${size(it.size)}\n${it.description ?? ''}`,
+  });
+}
 
-/** @type {(title: string, reports: Rest.ImageDeletion[]) => void} */
+/** @type {(title: string, reports: (Rest.ImageDeletion | null | undefined)[]) => void} */
 function sayDeleted(title, reports) {
-  const undo = reports.flatMap((it) => it.undo).join(' && ');
-  const warning = reports.some((it) => it.stale) ? 'The node cannot reach a majority, so a channel may still point to it. ' : '';
+  const undo = reports.flatMap((it) => it?.undo ?? []).join(' && ');
+  const warning = reports.some((it) => it?.stale) ? 'The node cannot reach a majority, so a channel may still point to it. ' : '';
   say(`${title} was deleted`, undo && `${warning}To undo this, run: ${undo}`);
 }
 
@@ -197,7 +224,7 @@ function sayDeleted(title, reports) {
 export const deleteChannel = (im, channel) => confirmLoss({
   title: `Delete the channel ${channel}?`, confirm: 'Delete',
   lost: `Commands that name ${im.name}:${channel} will fail on all nodes. Version ${im.version} stays.`,
-  run: async () => sayDeleted(`${im.name}:${channel}`, [await changeImages(deleteImage(im.name, channel))]),
+  run: async (_, __, guard) => sayDeleted(`${im.name}:${channel}`, [await changeImages(deleteImage(guard, im, channel))]),
 });
 
 // ---- deleting ---------------------------------------------------------------
@@ -220,6 +247,8 @@ export async function deleteVersions(shown, isAll = false) {
   const users = new Set([...readers.filter((it) => it.hash === first.hash),
     ...doomed.flatMap((im) => im.in_use)].map(nodeName));
   const overlays = doomed.flatMap(overlaysOf).map((it) => `${visible(it.use)} on ${nodeName(it)}`);
+  /** Of all attempts, because a conflict may interrupt one. @type {Parameters<typeof sayDeleted>[1]} */
+  const reports = [];
   await confirmLoss({
     title: `Delete ${title}?`, confirm: 'Delete',
     lost: html`<p>${hash ? 'This content of the version is' : isOne ? 'The version is' : `All ${doomed.length} versions are`} deleted
@@ -229,34 +258,36 @@ export async function deleteVersions(shown, isAll = false) {
       ${users.size > 0 && html`<p><strong>${title} may be in use.</strong> A VM or another program read it in
         the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}
       ${overlays.length > 0 && html`<p><strong>${title} has overlays.</strong> Their disks stay readable: ${someOf(overlays)}.</p>`}`,
-    async run() {
-      /** @type {Rest.ImageDeletion[]} */
-      const reports = [];
-      await changeImages(inTurn(() => changeEach([...channels, ...new Set(doomed.map((im) => im.version))], 'deleted',
-        // An earlier attempt may have deleted some of the versions.
-        async (target) => {
-          const report = await find(deleteImage(first.name, target, hash), 'image_not_found');
-          // The undo must add the versions before it promotes them.
-          if (report) reports.unshift(report);
-        })));
+    async run(_, __, guard) {
+      const targets = [...doomed.flatMap((im) => im.channels.map((channel) => ({ im, channel }))),
+        ...doomed.map((im) => ({ im, channel: undefined }))];
+      // The undo must add the versions before it promotes them.
+      await changeImages(inTurn(() => changeEach(targets, 'deleted',
+        async ({ im, channel }) => reports.unshift(await deleteImage(guard, im, channel, hash)))));
       go('images', doomed.length < versions.length ? first.name : '');
       sayDeleted(title, reports);
     },
   });
 }
 
+/** The versions that the rule would delete, and the ETag of that plan. @param {string} name @param {string} last */
+async function readPlan(name, last) {
+  const { json, version } = await callVersion('DELETE', routes.oldImages(name,
+    { keep_last: Math.max(1, Math.min(1000, parseInt(last, 10) || 1)), dry_run: 'true' }), undefined, '', { isChange: false });
+  const silent = json.items.some((it) => it.reasons.includes('unreported')) ? json.unreported.map(nodeName) : [];
+  return { version, silent, doomed: json.items.filter((it) => it.deleted).map((it) => it.version) };
+}
+
 /** @param {{ name: string }} props */
 function KeepForm({ name }) {
   const [last, setLast] = useState('3');
-  const plan = useLoad(() => call('DELETE', routes.oldImages(name,
-    { keep_last: Math.max(1, Math.min(1000, parseInt(last, 10) || 1)), dry_run: 'true' }),
-  undefined, {}, { isChange: false }), { keys: [last] });
-  const doomed = plan.problem ? null : plan.data?.items.filter((it) => it.deleted).map((it) => it.version);
-  const silent = plan.data?.items.some((it) => it.reasons.includes('unreported')) ? plan.data.unreported.map(nodeName) : [];
+  const plan = useLoad(() => readPlan(name, last), { keys: [last] });
+  const doomed = plan.problem ? null : plan.data?.doomed;
+  const silent = plan.data?.silent ?? [];
   return html`
     <${Field} label="Highest versions to keep" name="last" type="number" min="1" max="1000" required value=${last}
       onInput=${withText(setLast)} hint="Versions in use, and the current and previous version of each channel, are also kept. The rule is applied once." />
-    <${Required} of=${plan} what="the old versions" />
+    <${Required} of=${plan} what="the old versions" /><input type="hidden" name="shown" value=${doomed} />
     <div role="status">${doomed && (doomed.length
       ? html`<strong>Deleted on all nodes:</strong> ${someOf(doomed, 20)}` : 'No version would be deleted.')}</div>
     ${doomed?.[0] && html`<${Freed} name=${name} versions=${doomed} />`}
@@ -266,9 +297,13 @@ function KeepForm({ name }) {
 /** @param {string} name */
 export const keepVersions = (name) => ask({
   title: `Delete old versions of ${name}`, confirm: 'Delete', danger: true, body: html`<${KeepForm} name=${name} />`,
-  async run({ last }) {
-    const { items } = await changeImages(inTurn(() => call('DELETE', routes.oldImages(name, { keep_last: last }))));
+  async run({ last, shown }, _, guard) {
+    const result = await changeImages(inTurn(() => guard({
+      what: `The result of keeping ${last}`, shown: { doomed: shown.split(','), version: '', silent: [] }, read: () => readPlan(name, last),
+      etagOf: (plan) => plan.version, describe: (plan) => `Deleted: ${plan.doomed.join(', ') || 'none'}`,
+      write: (condition) => call('DELETE', routes.oldImages(name, { keep_last: last }), undefined, condition),
+    })));
     go('images', name);
-    say(`Deleted ${count(items.filter((it) => it.deleted).length, 'version')} of ${name}`);
+    say(`Deleted ${count(result?.items.filter((it) => it.deleted).length ?? 0, 'version')} of ${name}`);
   },
 });

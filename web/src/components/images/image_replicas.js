@@ -73,7 +73,7 @@ export function Replicas({ im, of }) {
       ${shown.some((it) => !it.tone) && html`<p class="muted">A copy from a rollout or in a cache does not count as a replica.</p>`}
       ${of.later && html`<p>Later versions get ${policyText(of.later)}${' '}
         <${Button} kind="small" scope="images:write" aria-label="Change the policy for later versions"
-          onClick=${() => changePlacement(im, { ...of, ...of.later }, true)}>Change<//></p>`}
+          onClick=${() => changePlacement(im, of, true)}>Change<//></p>`}
       ${im.replicas?.unreadable && (isConsumer.value
         ? html`<p class="note warn">No replica is online. This version is readable if this consumer or a neighbour has a copy.</p>`
         : html`<p class="problem">No replica is online. This version is unreadable, unless a node has a cached or rolled-out copy.</p>`)}
