@@ -2463,9 +2463,7 @@ paths:
       tags: [images]
       summary: Get the latest moves of the channels of an image
       description: |
-        To roll a channel back, read its `ETag`, then read this history, and check that the version
-        in `previous` still has that `hash`. Then `PUT` the version with `If-Match`. Without a
-        majority of the voters, the response comes from this node's copy.
+        Without a majority of the voters, the response comes from this node's copy.
       responses:
         "200":
           description: The channels, including deleted ones that have a history.
@@ -3864,6 +3862,95 @@ paths:
         "409": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{channel}/rollback:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/Channel"}
+    get:
+      operationId: getChannelRollback
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: Show the version that a rollback would restore
+      description: |
+        Use this operation to show, preload or sign the target of `rollBackChannel`. It has the same errors,
+        but refuses a `from` that the channel has left in any way. The `ETag` is that of the channel.
+      parameters:
+        - {name: from, in: query, description: The version that the channel must point at., schema: {$ref: "#/components/schemas/ImageWord"}}
+      responses:
+        "200":
+          description: The rollback.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [from, previous, warnings]
+                properties:
+                  from: {$ref: "#/components/schemas/ImageWord"}
+                  previous: {$ref: "#/components/schemas/PreviousTarget"}
+                  warnings:
+                    type: array
+                    items:
+                      type: object
+                      required: [code, text]
+                      properties:
+                        code: {type: string, enum: [rolled_back], description: "`rolled_back`: the latest move was a rollback from the target."}
+                        text: {type: string}
+              example: {from: "12.5", previous: {version: "12.4", hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262}, warnings: []}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: rollBackChannel
+      security: [{token: ["images:write"]}]
+      tags: [images]
+      summary: Point a channel at its previous version
+      description: |
+        The request is safe to repeat. If the channel has been rolled back from `from` already, nothing
+        changes, and the response is `200` again. If it has moved in another way, the response is `409`
+        (`channel_moved`). The move also ends a preload.
+
+        The previous version must still have the content that it had as the target. Otherwise the response is
+        `404` (`image_not_found`) or `409` (`no_previous_version`).
+
+        If `trust.publishers` protects the name, the move needs a new signature, as in `putImage`.
+        `getChannelRollback` has the version and the hash for its statement.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [from]
+              properties:
+                from: {$ref: "#/components/schemas/ImageWord", description: The version that the channel leaves.}
+                version: {type: [string, "null"], description: The version that must be the previous one. A signature requires it.}
+                hash: {type: [string, "null"], description: The content that this version must have.}
+                signature: {type: [string, "null"], description: "A minisign signature file. Requires `version` and `counter`."}
+                counter: {type: [integer, "null"], format: int64, minimum: 1}
+                expires: {type: [string, "null"], description: "`never`, or UTC in whole seconds."}
+            example: {from: "12.5"}
+      responses:
+        "200":
+          description: The image that the channel points at.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Image"}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/rollouts:
     get:
       operationId: listRollouts
@@ -3922,8 +4009,9 @@ paths:
       tags: [rollouts]
       summary: Create or change a channel's rollout
       description: |
-        Each member with the labels, including consumers, holds the version that the channel points at. The
-        image and the channel need not exist yet. Omitted fields keep their values. A cluster can have 64
+        Each target holds the version that the channel points at. The body selects the targets with either
+        `where` or `nodes`, and consumers can be targets too. The image and the channel need not exist yet.
+        Other fields that are omitted keep their values. A cluster can have 64
         rollouts. The response is that of `getImageRollout`.
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
@@ -3943,9 +4031,9 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              required: [where]
               properties:
                 where: {type: object, additionalProperties: {type: string}, description: "The labels of the targets; `{}` selects all nodes."}
+                nodes: {type: [array, "null"], minItems: 1, items: {type: string}, description: "The names or ids of the targets, instead of `where`. Each new one must be a member. The rule stores the names, so a host that replaces another under its name is a target too."}
                 paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
                 background: {type: [boolean, "null"], description: "Use only spare network capacity. If the field is absent, the rule keeps its value."}
                 preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
@@ -3991,6 +4079,7 @@ paths:
               additionalProperties: false
               properties:
                 where: {type: object, additionalProperties: {type: string}, description: "The labels of the targets; `{}` selects all nodes."}
+                nodes: {type: [array, "null"], minItems: 1, items: {type: string}, description: "The names or ids of the targets, instead of `where`. Each new one must be a member. The rule stores the names, so a host that replaces another under its name is a target too."}
                 paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
                 background: {type: [boolean, "null"], description: "Use only spare network capacity. If the field is absent, the rule keeps its value."}
                 preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
@@ -4089,7 +4178,7 @@ paths:
       summary: Pause or resume the stages of a configuration
       description: |
         A paused rollout finishes its stage, and starts no further one. Resuming also continues a rollout that
-        has halted: the followers that have failed try again. The `ETag` is the number of the newest revision.
+        has halted, with or without stages: the followers that have failed try again. The `ETag` is the number of the newest revision.
         The response is that of `getConfigRollout`.
       parameters:
         - {$ref: "#/components/parameters/RolloutRevision"}
@@ -10032,6 +10121,16 @@ components:
       type: string
       maxLength: 1023
       description: The complete text of a minisign signature file.
+    PreviousTarget:
+      type: object
+      description: The version that a channel had before its current one.
+      required: [version, hash]
+      properties:
+        version: {$ref: "#/components/schemas/ImageWord"}
+        hash: {type: [string, "null"], description: The content that the version had as the target. Null if it is unknown.}
+        signatures: {$ref: "#/components/schemas/Signatures"}
+        counter: {type: integer, format: int64, description: Of the signed move to this version.}
+        expires: {type: [string, "null"], description: Of the signed move to this version.}
     ChannelHistory:
       type: object
       required: [channel, version, previous, moves]
@@ -10039,15 +10138,8 @@ components:
         channel: {$ref: "#/components/schemas/ImageWord"}
         version: {type: [string, "null"], description: "The stored version, even if this node refuses the move. Null if the channel was deleted."}
         previous:
-          type: [object, "null"]
           description: The target of a rollback. Null if there is none, or if a later move has no record.
-          required: [version, hash]
-          properties:
-            version: {$ref: "#/components/schemas/ImageWord"}
-            hash: {type: [string, "null"], description: The content that the version had as the target. Null if it is unknown.}
-            signatures: {$ref: "#/components/schemas/Signatures"}
-            counter: {type: integer, format: int64, description: Of the signed move to this version.}
-            expires: {type: [string, "null"], description: Of the signed move to this version.}
+          oneOf: [{$ref: "#/components/schemas/PreviousTarget"}, {type: "null"}]
         moves:
           type: array
           description: The newest first.
@@ -10874,7 +10966,7 @@ components:
     Rollout:
       type: object
       description: The delivery of a channel or a revision. The fields from `channel` to `preloading` are those of an image, and the next seven those of a configuration.
-      required: [kind, name, state, paused, stuck, outcome, summary, message, counts, remaining_s]
+      required: [kind, name, state, phase, paused, stuck, outcome, summary, message, counts, remaining_s]
       properties:
         kind: {type: string, enum: [image, config], readOnly: true}
         name: {$ref: "#/components/schemas/ImageWord", readOnly: true}
@@ -10883,6 +10975,14 @@ components:
           type: string
           enum: [idle, running, paused, failed, waiting, completed]
           description: "`idle`: there is no version or no target. `failed`: the stages have halted, or only failed and offline targets remain. `waiting`: only offline targets remain."
+        phase:
+          readOnly: true
+          type: string
+          enum: [idle, running, paused, halted, failed, waiting, completed]
+          description: "The state for people. It is `halted` if the release has halted, and `completed` if the release has tolerated the missing targets."
+        percent: {type: integer, minimum: 0, maximum: 100, readOnly: true, description: "The progress of the targets that are not skipped: of an image in bytes, and of a configuration in targets. The list omits this field and the next two."}
+        bytes_done: {type: integer, format: int64, minimum: 0, readOnly: true, description: "Of an image: the sum over those targets."}
+        bytes_total: {type: integer, format: int64, minimum: 0, readOnly: true}
         paused: {type: boolean}
         stuck: {type: boolean, readOnly: true, description: "The stages have halted, or the latest attempt of an online target has failed."}
         outcome: {type: string, enum: [open, success, impossible], readOnly: true, description: The result of a wait with the same parameters.}
@@ -10914,10 +11014,11 @@ components:
             type: object
             required: [code, text]
             properties:
-              code: {type: string, enum: [no_health_check, unknown_labels]}
+              code: {type: string, enum: [no_health_check, unknown_labels, unknown_nodes]}
               text: {type: string}
         channel: {$ref: "#/components/schemas/ImageWord", readOnly: true}
-        where: {type: object, additionalProperties: {type: string}}
+        where: {type: object, additionalProperties: {type: string}, description: Absent if the rule has `nodes`.}
+        nodes: {type: array, items: {type: string}, description: "The names of the targets, if the rule lists them."}
         version: {type: [string, "null"], readOnly: true}
         background: {type: boolean, description: The downloads use only spare network capacity.}
         promotion: {type: boolean, description: "A preload exists, and is part of a promotion."}
@@ -10936,13 +11037,14 @@ components:
           type: array
           items:
             type: object
-            required: [node, name, online, consumer, state, reason, path, stage, bytes_done, sources]
+            required: [node, name, online, consumer, state, phase, reason, path, stage, bytes_done, sources]
             properties:
               node: {$ref: "#/components/schemas/NodeId"}
               name: {type: [string, "null"]}
               online: {type: boolean}
               consumer: {type: boolean}
               state: {type: string, enum: [done, pending, offline, failed]}
+              phase: {type: string, enum: [done, waiting, downloading, confirming, pending, testing, stalled, offline, failed, skipped], description: "The state for people. A target is `confirming` if it has a preloaded version, but has not accepted the move of the channel yet."}
               reason: {type: [string, "null"], description: Why the target lacks the content. The error of a follower can have several lines.}
               path: {type: [string, "null"], description: Of a follower.}
               stage: {type: [integer, "null"], format: int64, description: The stage that has admitted the node.}
@@ -11579,6 +11681,7 @@ components:
         refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer, format: int64}, reason: {type: string}, attempt: {type: integer, format: int64}, counter: {type: integer, format: int64}}}
         delivery: {type: object, description: "With `refused`, from `getConfiguration`: the members `staged`, `release`, `refused`, `attempt`, `confirmed`, `instance`, `fallbacks`, `epoch` and `sequence` of `Configuration`."}
         loss: {$ref: "#/components/schemas/Drain", description: "The loss report, for `cluster_not_drained`."}
+        version: {type: string, description: "The version that the channel points at, for `channel_moved` and `no_previous_version`."}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
@@ -11686,6 +11789,8 @@ components:
         - image_changes
         - image_needs_cluster
         - channel_unresolved
+        - channel_moved
+        - no_previous_version
         - overlay_not_found
         - too_many_overlays
         - tag_reserved

@@ -137,7 +137,14 @@ enum err api_read(struct cli *c, const char *path, char *etag, json_t **out,
 enum err api_replace(struct cli *c, const char *path, const char *etag,
                      const json_t *body, json_t **out, struct errmsg *em)
 {
-    struct http_request rq = {.method = "PUT",
+    return api_call_if(c, "PUT", path, etag, body, out, em);
+}
+
+enum err api_call_if(struct cli *c, const char *method, const char *path,
+                     const char *etag, const json_t *body, json_t **out,
+                     struct errmsg *em)
+{
+    struct http_request rq = {.method = method,
                               .path = path,
                               .if_match = etag,
                               .stall_s = API_STALL_S};

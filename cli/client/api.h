@@ -85,6 +85,11 @@ ERR_RESULT enum err api_read(struct cli *c, const char *path, char *etag,
 ERR_RESULT enum err api_replace(struct cli *c, const char *path,
                                 const char *etag, const json_t *body,
                                 json_t **out, struct errmsg *em);
+/* api_replace() for another method. */
+ERR_RESULT enum err api_call_if(struct cli *c, const char *method,
+                                const char *path, const char *etag,
+                                const json_t *body, json_t **out,
+                                struct errmsg *em);
 
 /* A call about one named thing: METHOD PREFIX<name>SUFFIX[?force=true]. */
 struct thing {

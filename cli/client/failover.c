@@ -407,10 +407,12 @@ enum attempt_result {
  * it only for a channel; versions are added in FAILOVER_SEQUENCE. */
 static bool takes_key(const char *target)
 {
-    static const char *const patterns[] = {
-        "* /api/v1/configs/*", "POST /api/v1/configs/*/rollback",
-        "PATCH /api/v1/configs/*/rollout", "PUT /api/v1/images/*/*",
-        "* /api/v1/images/*/*/rollout"};
+    static const char *const patterns[] = {"* /api/v1/configs/*",
+                                           "POST /api/v1/configs/*/rollback",
+                                           "PATCH /api/v1/configs/*/rollout",
+                                           "PUT /api/v1/images/*/*",
+                                           "POST /api/v1/images/*/*/rollback",
+                                           "* /api/v1/images/*/*/rollout"};
 
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
         if (fnmatch(patterns[i], target, FNM_PATHNAME) == 0)

@@ -93,6 +93,9 @@ static const struct advice {
     {"channel_unresolved", SHOW,
      "Check the version with `firn images ls`, and run `firn images promote` "
      "again."},
+    {"channel_moved", SHOW, "`firn images history NAME` lists its moves."},
+    {"no_previous_version", SHOW,
+     "Choose a version from `firn images history NAME`, and promote it."},
     {"image_promoted", SHOW,
      "Move the channel with `firn images promote` or `firn images rollback`, "
      "or delete it with `firn images rm NAME:CHANNEL`."},

@@ -120,7 +120,7 @@ static void add_next_steps(const json_t *rollout, struct errmsg *em)
                 em->text, name, api_str(rollout, "channel"));
     if (!has(rollout, "kind", "config") || !(is_paused || has_failed))
         return;
-    if (api_flag(rollout, "staged"))
+    if (api_flag(rollout, "staged") || has(rollout, "phase", "halted"))
         err_set(em, "%s\nTo continue:  firn publish --resume %s", em->text,
                 name);
     /* A second rollback would go further back, unless it names its revision. */
@@ -145,12 +145,21 @@ void rollout_print_warnings(const json_t *rollout)
     }
 }
 
-void rollout_note_summary(const struct cli *c, const json_t *rollout)
+void rollout_note_next_steps(const struct cli *c, const json_t *rollout)
 {
     struct errmsg steps = {0};
     char *rest = steps.text;
-    const json_t *target;
     const char *line;
+
+    add_next_steps(rollout, &steps);
+    while ((line = strsep(&rest, "\n")) != NULL)
+        if (*line != '\0')
+            cli_note(c, "%s", line);
+}
+
+void rollout_note_summary(const struct cli *c, const json_t *rollout)
+{
+    const json_t *target;
     size_t i;
 
     fflush(stdout);
@@ -163,10 +172,7 @@ void rollout_note_summary(const struct cli *c, const json_t *rollout)
             cli_note(c, "%s: %.*s", name_of(target), (int)strcspn(reason, "\n"),
                      reason);
     }
-    add_next_steps(rollout, &steps);
-    while ((line = strsep(&rest, "\n")) != NULL)
-        if (*line != '\0')
-            cli_note(c, "%s", line);
+    rollout_note_next_steps(c, rollout);
 }
 
 static void put_target(struct table *t, const json_t *rollout,
@@ -178,8 +184,9 @@ static void put_target(struct table *t, const json_t *rollout,
     table_cell(t, name_of(target));
     if (t->columns_len == 1)
         return;
-    table_cell(t, api_str(target, "state"));
-    if (has(target, "state", "pending") && done > 0)
+    table_cell(t, api_str(target, t->is_tty ? "phase" : "state"));
+    if (has(target, "state", "pending") && done > 0 &&
+        !has(target, "phase", "confirming"))
         table_cellf(
             t, "%u %%%s", human_percent(done, api_u64(rollout, "size", 0)),
             api_flag(target, "yielding") ? ", yielding to other traffic" : "");

@@ -20,6 +20,8 @@ void rollout_print_warnings(const json_t *rollout);
 ERR_RESULT enum err rollout_print(const struct cli *c, const json_t *rollout);
 /* Print the summary and the next steps as notes. */
 void rollout_note_summary(const struct cli *c, const json_t *rollout);
+/* Only its last part: the commands that continue or undo a rollout that has stopped. */
+void rollout_note_next_steps(const struct cli *c, const json_t *rollout);
 
 /* The options --timeout, --tolerate and --allow-offline. Several waits can share one. */
 struct rollout_wait {

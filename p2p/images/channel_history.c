@@ -194,6 +194,22 @@ channel_history_previous(const struct channel_history *h,
     return NULL;
 }
 
+bool channel_history_has_undone(const struct channel_history *h,
+                                const struct channel_target *current,
+                                const char *version)
+{
+    for (size_t i = 0; i < h->len && is_other(version, current); i++) {
+        const struct channel_move *m = &h->moves[i];
+        bool is_arrival = strcmp(m->to, version) == 0;
+
+        if (is_arrival && !keeps_version(m))
+            return strcmp(m->from, current->version) == 0;
+        if (!is_arrival && strcmp(m->to, current->version) != 0)
+            break;
+    }
+    return false;
+}
+
 const char *channel_history_last_other(const struct channel_history *h,
                                        const struct channel_target *current)
 {

@@ -58,6 +58,11 @@ void channel_history_add(struct channel_history *h,
 const struct channel_target *
 channel_history_previous(const struct channel_history *h,
                          const struct channel_target *current);
+/* Has the channel moved from its current version to `version`, and from there straight back? The
+ * move back need not have a record. */
+bool channel_history_has_undone(const struct channel_history *h,
+                                const struct channel_target *current,
+                                const char *version);
 /* The latest recorded version other than the current one, even if records are missing; or "". */
 const char *channel_history_last_other(const struct channel_history *h,
                                        const struct channel_target *current);

@@ -355,6 +355,14 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          .forwarded = WRITE_ALLOWED,
          .consumer_cannot = "change the placement of replicas")
 
+ROUTE("GET", V1 "/images/{name}/{channel}/rollback", "getChannelRollback",
+      "from", BODY_NONE, SCOPE_IMAGES_READ, handle_image_rollback_get,
+      .rule = RULE_BY_PATH)
+ROUTE_IF("POST", V1 "/images/{name}/{channel}/rollback", "rollBackChannel", "",
+         BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_rollback,
+         .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
+         .consumer_cannot = "change images")
+
 ROUTE("GET", V1 "/rollouts", "listRollouts", "cursor limit", BODY_NONE,
       SCOPE_IMAGES_READ, handle_rollout_list, .rule = RULE_BY_HANDLER,
       .shows_fleet = true)

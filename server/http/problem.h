@@ -127,6 +127,12 @@
     X(CHANNEL_UNRESOLVED, "channel_unresolved", 404, false,                    \
       "The promoted content of the channel is not available",                  \
       "Check the version, and set the channel again.")                         \
+    X(CHANNEL_MOVED, "channel_moved", 409, false,                              \
+      "The channel is not in the expected state",                              \
+      "`version` has the version that the channel points at.")                 \
+    X(NO_PREVIOUS_VERSION, "no_previous_version", 409, false,                  \
+      "The channel cannot be rolled back",                                     \
+      "Choose a version, and point the channel at it.")                        \
     X(OVERLAY_NOT_FOUND, "overlay_not_found", 404, false,                      \
       "The overlay is not registered",                                         \
       "GET /api/v1/overlays lists all overlays.")                              \

@@ -23,6 +23,7 @@ static void try_rule(struct slice input)
     REQUIRE_OK(rollout_rule_parse(&entry, &again));
     REQUIRE(again.is_paused == rule.is_paused &&
             again.preload.is_standalone == rule.preload.is_standalone &&
+            strcmp(again.nodes, rule.nodes) == 0 &&
             strcmp(again.preload.version, rule.preload.version) == 0);
     buf_clear(&text);
 }

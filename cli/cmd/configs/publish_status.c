@@ -599,10 +599,12 @@ static enum err print_status(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = print_followers(c, list);
     if (e == ERR_OK && (is_staged || api_flag(rollout, "cut_off") ||
-                        json_is_false(json_object_get(rollout, "confirmed"))))
+                        json_is_false(json_object_get(rollout, "confirmed")))) {
         rollout_note_summary(c, rollout);
-    else if (e == ERR_OK)
+    } else if (e == ERR_OK) {
         note_summary(c, opts_arg(o, 0), list);
+        rollout_note_next_steps(c, rollout);
+    }
     if (e == ERR_OK && api_flag(rollout, "confirmed"))
         note_lost_revisions(c, list, own.revision);
     return e;

@@ -97,6 +97,7 @@ static const struct opt promote_options[] = {
 static const struct opt rollout_options[] = {
     {"where", 0, "KEY=VALUE", OPT_NOTHING,
      "the targets have this label; can be repeated"},
+    {"on", 0, "NODE", OPT_NODES, "this node is a target; can be repeated"},
     {"all", 0, NULL, OPT_NOTHING, "all nodes are targets"},
     {"background", 0, NULL, OPT_NOTHING, "use only spare network capacity"},
     {"foreground", 0, NULL, OPT_NOTHING, "undo --background"},
@@ -374,14 +375,12 @@ static const struct cmd images_subcommands[] = {
      .exec = cmd_images_promote},
     {.name = "images rollout",
      .synopsis = "[NAME:CHANNEL]",
-     .summary = "deliver a channel to the nodes with a label",
-     .help = "With --where or --all, create or change a standing rule: each "
-             "target\n"
-             "holds the version that CHANNEL points at. Consumers are targets "
-             "too,\n"
-             "and so are nodes that join later. A target keeps the previous "
-             "version\n"
-             "while it has space. The rule may precede the first version.\n"
+     .summary = "deliver a channel to chosen nodes",
+     .help = "With --where, --on or --all, create or change a standing rule:\n"
+             "each target holds the version that CHANNEL points at. Consumers\n"
+             "are targets too, and so are matching nodes that join later. A\n"
+             "target keeps the previous version while it has space. The rule\n"
+             "may precede the first version.\n"
              "\n"
              "Without options, show each target. Without a channel, list the "
              "rollouts.\n"

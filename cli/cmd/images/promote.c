@@ -19,6 +19,13 @@
 #define TWIN_MS 1500   /* a job polls several times in this period */
 #define TRANSIT_MS 250 /* by which a poll on another member can seem younger */
 
+/* A move of a channel, and its condition. */
+struct move_request {
+    const char *channel;
+    char etag[HTTP_ETAG_SIZE]; /* that the channel must have; "": any */
+    const char *rollback_from; /* NULL: the move is a promotion */
+};
+
 /* Get the ETag of a channel, provided that it points to the version `from`. */
 static enum err check_channel(struct cli *c, const char *name,
                               const char *channel, const char *from, char *etag,
@@ -90,17 +97,33 @@ static enum err check_source(const struct image_ref *ref, const json_t *image,
     return ERR_REFUSED;
 }
 
-/* Add the signature to `body`. `path` is that of the channel, and `etag` receives its ETag. */
+static enum err send_move(struct cli *c, const char *name,
+                          const struct move_request *m, const char *etag,
+                          const json_t *body, json_t **out, struct errmsg *em)
+{
+    bool is_rollback = m->rollback_from != NULL;
+    path_auto_t p = {0};
+
+    image_path(&p, name, m->channel, is_rollback ? "/rollback" : "");
+    return api_call_if(c, is_rollback ? "POST" : "PUT", path_text(&p), etag,
+                       body, out, em);
+}
+
+/* Add the signature to `body`. `etag` receives the ETag of the channel. */
 static enum err sign_channel(struct cli *c, const struct signer *signer,
-                             const char *path, struct statement *s,
-                             const struct image_ref *ref, json_t *body,
-                             char *etag, struct errmsg *em)
+                             struct statement *s, const struct image_ref *ref,
+                             json_t *body, char *etag, struct errmsg *em)
 {
     json_auto_t *now = NULL;
-    enum err e = api_read(c, path, etag, &now, em);
-    const json_t *item = image_signed_channel(now, s->channel);
-    struct statement previous = channel_statement(ref, s->channel, now, item);
+    struct statement previous;
+    path_auto_t p = {0};
+    const json_t *item;
+    enum err e;
 
+    image_path(&p, ref->name, s->channel, "");
+    e = api_read(c, path_text(&p), etag, &now, em);
+    item = image_signed_channel(now, s->channel);
+    previous = channel_statement(ref, s->channel, now, item);
     s->counter = signer_next_counter(signer, &previous, item);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
@@ -109,21 +132,23 @@ static enum err sign_channel(struct cli *c, const struct signer *signer,
 }
 
 /* Hosts refuse a counter that is lower than that of a concurrent move, so the move is signed again
- * if the channel has changed meanwhile. `etag` is as for set_channel(). */
+ * if the channel has changed meanwhile. */
 static enum err put_signed(struct cli *c, const struct signer *signer,
-                           const char *path, struct statement *s,
+                           const struct move_request *m, struct statement *s,
                            const struct image_ref *ref, json_t *body,
-                           const char *etag, json_t **out, struct errmsg *em)
+                           json_t **out, struct errmsg *em)
 {
+    const char *etag = m->etag;
+
     for (unsigned attempt = 1;; attempt++) {
         char seen[HTTP_ETAG_SIZE] = "";
-        enum err e = sign_channel(c, signer, path, s, ref, body, seen, em);
+        enum err e = sign_channel(c, signer, s, ref, body, seen, em);
 
         if (e != ERR_OK)
             return e;
-        e = api_replace(c, path,
-                        *etag != '\0' || attempt == SIGN_ATTEMPTS ? etag : seen,
-                        body, out, em);
+        e = send_move(c, ref->name, m,
+                      *etag != '\0' || attempt == SIGN_ATTEMPTS ? etag : seen,
+                      body, out, em);
         if (e == ERR_OK || *etag != '\0' || attempt == SIGN_ATTEMPTS ||
             (strcmp(c->problem, "precondition_failed") != 0 &&
              (attempt > 1 || *seen == '\0' ||
@@ -156,7 +181,7 @@ static enum err check_unsigned(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* `moved` is the response to a move. */
+/* `moved` is the response to a move, or describes a rollback. */
 static void print_warnings(const json_t *moved)
 {
     const json_t *warnings = json_object_get(moved, "warnings"), *item;
@@ -171,27 +196,25 @@ static void print_warnings(const json_t *moved)
     }
 }
 
-/* `signer` may be NULL. `etag` is the ETag that the channel must have; "": any. */
+/* `signer` may be NULL. */
 static enum err set_channel(struct cli *c, const struct opts *o,
                             const struct signer *signer,
                             const struct image_ref *ref, const json_t *image,
-                            const char *channel, const char *etag,
-                            struct errmsg *em)
+                            const struct move_request *m, struct errmsg *em)
 {
-    const char *version = api_str(image, "version");
+    const char *version = api_str(image, "version"), *channel = m->channel;
     json_auto_t *body =
-        json_pack("{s:s, s:s*}", "version", version, "hash",
-                  signer != NULL ? api_str(image, "hash") : NULL);
+        json_pack("{s:s, s:s*, s:s*}", "version", version, "hash",
+                  signer != NULL ? api_str(image, "hash") : NULL, "from",
+                  m->rollback_from);
     json_auto_t *now = NULL;
     struct statement s = channel_statement(ref, channel, image, NULL);
-    path_auto_t p = {0};
     enum err e = signer != NULL ? check_source(ref, image, em) : ERR_OK;
 
-    image_path(&p, ref->name, channel, "");
     if (e == ERR_OK && signer != NULL)
-        e = put_signed(c, signer, path_text(&p), &s, ref, body, etag, &now, em);
+        e = put_signed(c, signer, m, &s, ref, body, &now, em);
     else if (e == ERR_OK)
-        e = api_replace(c, path_text(&p), etag, body, &now, em);
+        e = send_move(c, ref->name, m, m->etag, body, &now, em);
     if (e == ERR_OK)
         print_warnings(now);
     if (e == ERR_OK && c->json)
@@ -345,10 +368,9 @@ static enum err check_wait_options(const struct opts *o, struct errmsg *em)
 static enum err move_channel(struct cli *c, const struct opts *o,
                              const struct signer *signer,
                              const struct image_ref *ref, const json_t *image,
-                             const char *channel, const char *etag,
-                             struct errmsg *em)
+                             const struct move_request *m, struct errmsg *em)
 {
-    const char *version = api_str(image, "version");
+    const char *version = api_str(image, "version"), *channel = m->channel;
     bool preloads = opts_has(o, "preload");
     struct rollout_wait wait = {0};
     path_auto_t rule = {0}, p = {0};
@@ -357,9 +379,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = check_unsigned(c, o, ref->name, version, channel, em);
     if (e != ERR_OK || !(preloads || opts_has(o, "wait")))
-        return e != ERR_OK
-                   ? e
-                   : set_channel(c, o, signer, ref, image, channel, etag, em);
+        return e != ERR_OK ? e : set_channel(c, o, signer, ref, image, m, em);
     image_path(&rule, ref->name, channel, "/rollout");
     path_copy(&p, &rule);
     path_query(&p, "version", version);
@@ -378,7 +398,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
         err_set(em, "%s%sThe channel was not moved.", em->text,
                 *em->text != '\0' ? "\n" : "");
     if (e == ERR_OK)
-        e = set_channel(c, o, signer, ref, image, channel, etag, em);
+        e = set_channel(c, o, signer, ref, image, m, em);
     if (preloads) {
         leave_preload(c, &rule, version, e == ERR_OK);
         /* The targets only have to notice the move, which the timeout must not cut short. */
@@ -396,7 +416,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     struct image_ref ref, typed = {0};
     const char *channel = typed.name;
     const char *from = opts_value(o, "from");
-    char etag[HTTP_ETAG_SIZE] = "";
+    struct move_request m = {0};
     struct signer *signer = NULL;
     json_auto_t *image = NULL;
     enum err e = image_ref_read(opts_arg(o, 0),
@@ -424,73 +444,16 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
                 shell_word(channel).text);
         e = ERR_INVALID;
     }
+    m.channel = channel;
     if (e == ERR_OK && from != NULL)
-        e = check_channel(c, ref.name, channel, from, etag, em);
+        e = check_channel(c, ref.name, channel, from, m.etag, em);
     if (e == ERR_OK)
-        e = move_channel(c, o, signer, &ref, image, channel, etag, em);
+        e = move_channel(c, o, signer, &ref, image, &m, em);
     signer_close(signer);
     return cli_result(e, em, "images promote %s", opts_arg(o, 0));
 }
 
-/* ---- rollback ----
- *
- * The ETag is read before the history, so the write fails if the channel has moved since either. */
-
-/* `*out` points into `history`. */
-static enum err find_previous(const json_t *history,
-                              const struct image_ref *ref, const json_t **out,
-                              struct errmsg *em)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach(json_object_get(history, "channels"), i, item)
-    {
-        if (strcmp(api_str(item, "channel"), ref->version) != 0)
-            continue;
-        *out = json_object_get(item, "previous");
-        if (*api_str(*out, "version") != '\0')
-            return ERR_OK;
-        err_set(em,
-                "The channel %s has no recorded previous version. Choose a "
-                "version from `firn images history %s`, and promote it.",
-                ref->version, ref->name);
-        return ERR_REFUSED;
-    }
-    err_set(em, "%s is not a channel of %s. See `firn images history %s`.",
-            ref->version, ref->name, ref->name);
-    return ERR_NOT_FOUND;
-}
-
-/* Query the version `target`, provided that it has the content that the channel had. */
-static enum err query_previous(struct cli *c, const struct image_ref *target,
-                               const json_t *previous, json_t **out,
-                               struct errmsg *em)
-{
-    enum err e = image_query(c, target, out, em);
-
-    if (e == ERR_NOT_FOUND || (e == ERR_OK && strcmp(api_str(*out, "version"),
-                                                     target->version) != 0)) {
-        *em = (struct errmsg){0};
-        err_set(em,
-                "The previous version %s:%s was deleted, or this node refuses "
-                "it. Promote another version.\nIf `firn publisher refusals` "
-                "lists it with a retired key, you can instead run `firn images "
-                "sign %s:%s --hash HASH` with the hash of your own file, and "
-                "repeat the rollback.",
-                target->name, target->version, target->name, target->version);
-        return ERR_NOT_FOUND;
-    }
-    if (e == ERR_OK &&
-        strcmp(api_str(*out, "hash"), api_str(previous, "hash")) != 0) {
-        err_set(em,
-                "The previous version %s:%s does not have the content that was "
-                "recorded for the channel. To use it anyway, promote it.",
-                target->name, target->version);
-        return ERR_CONFLICT;
-    }
-    return e;
-}
+/* ---- rollback ---- */
 
 /* Any member can write the history, so only a signature proves that `image` was a target. */
 static enum err check_signing(const struct signer *signer,
@@ -510,30 +473,38 @@ static enum err check_signing(const struct signer *signer,
     return ERR_REFUSED;
 }
 
+/* The node chooses the target. The client needs it beforehand for a signature, a preload or a wait. */
 static enum err roll_back(struct cli *c, const struct opts *o,
                           const struct signer *signer,
                           const struct image_ref *ref, const char *from,
                           struct errmsg *em)
 {
-    json_auto_t *history = NULL, *image = NULL;
+    const struct move_request m = {.channel = ref->version,
+                                   .rollback_from = from};
+    json_auto_t *rollback = NULL, *image = NULL;
     struct image_ref target = *ref;
-    char etag[HTTP_ETAG_SIZE] = "";
-    const json_t *previous = NULL;
-    enum err e = check_channel(c, ref->name, ref->version, from, etag, em);
+    const json_t *previous;
+    path_auto_t p = {0};
+    enum err e;
 
-    if (e == ERR_OK)
-        e = image_read_history(c, ref->name, &history, em);
-    if (e == ERR_OK)
-        e = find_previous(history, ref, &previous, em);
+    image_path(&p, ref->name, ref->version, "/rollback");
+    path_query(&p, "from", from);
+    e = api_call(c, "GET", path_text(&p), NULL, &rollback, em);
+    previous = json_object_get(rollback, "previous");
     snprintf(target.version, sizeof target.version, "%s",
              api_str(previous, "version"));
+    if (e == ERR_OK && *target.version == '\0') {
+        err_set(em, "The response names no previous version.");
+        e = ERR_PROTO;
+    }
     if (e == ERR_OK)
-        e = query_previous(c, &target, previous, &image, em);
+        e = image_query(c, &target, &image, em);
     if (e == ERR_OK && signer != NULL)
         e = check_signing(signer, ref, previous, image, em);
-    if (e == ERR_OK)
-        e = move_channel(c, o, signer, &target, image, ref->version, etag, em);
-    return e;
+    if (e != ERR_OK)
+        return e;
+    print_warnings(rollback);
+    return move_channel(c, o, signer, &target, image, &m, em);
 }
 
 /* The channel has not moved yet, so a move back would undo the release before it. */

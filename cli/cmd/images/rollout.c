@@ -7,15 +7,25 @@
 #include "cli/cmd/rollouts.h"
 #include "cli/util/table.h"
 
+#define NAMED_MAX 5
+
 /* ---- the list ---- */
 
-/* Write labels such as "role=hv, site=berlin". */
-static void describe_where(const json_t *rollout, struct errmsg *out)
+/* Write labels such as "role=hv, site=berlin", or names. */
+static void describe_targets(const json_t *rollout, struct errmsg *out)
 {
     json_t *where = json_object_get(rollout, "where"), *value;
+    const json_t *nodes = json_object_get(rollout, "nodes");
+    size_t len = json_array_size(nodes);
     const char *key;
 
-    err_set(out, "%s", json_object_size(where) == 0 ? "all nodes" : "");
+    err_set(out, "%s", json_object_size(where) + len == 0 ? "all nodes" : "");
+    for (size_t i = 0; i < len && i < NAMED_MAX; i++) {
+        key = json_string_value(json_array_get(nodes, i));
+        err_append(out, "%s%s", i > 0 ? ", " : "", key != NULL ? key : "");
+    }
+    if (len > NAMED_MAX)
+        err_append(out, " and %zu more", len - NAMED_MAX);
     json_object_foreach(where, key, value)
     {
         err_set(out, "%s%s%s=%s", out->text, *out->text != '\0' ? ", " : "",
@@ -41,11 +51,13 @@ static void put_rollout(struct table *t, const json_t *rollout)
         table_cell(t, is_paused ? "paused" : "unknown");
         table_cell(t, "-");
     } else {
-        table_cell(t, is_paused ? "paused" : api_str(rollout, "state"));
+        table_cell(t, is_paused
+                          ? "paused"
+                          : api_str(rollout, t->is_tty ? "phase" : "state"));
         table_cellf(t, "%" PRIu64 "/%" PRIu64, api_u64(counts, "done", 0),
                     api_u64(counts, "total", 0));
     }
-    describe_where(rollout, &where);
+    describe_targets(rollout, &where);
     table_cellf(t, "%s%s", where.text,
                 t->is_tty && api_flag(rollout, "background") ? " (background)"
                                                              : "");
@@ -89,15 +101,19 @@ static bool sets_mode(const struct opts *o)
     return opts_has(o, "background") || opts_has(o, "foreground");
 }
 
+static int count_selectors(const struct opts *o)
+{
+    return opts_has(o, "where") + opts_has(o, "on") + opts_has(o, "all");
+}
+
 static enum err check_options(const struct opts *o, struct errmsg *em)
 {
-    bool changes = opts_has(o, "where") || opts_has(o, "all") ||
-                   opts_has(o, "pause") || opts_has(o, "resume") ||
-                   sets_mode(o);
+    bool changes = count_selectors(o) > 0 || opts_has(o, "pause") ||
+                   opts_has(o, "resume") || sets_mode(o);
     bool shows = opts_has(o, "status") || opts_has(o, "wait");
 
-    if (opts_has(o, "where") && opts_has(o, "all"))
-        err_set(em, "--where and --all exclude each other.");
+    if (count_selectors(o) > 1)
+        err_set(em, "--where, --on and --all exclude each other.");
     else if (opts_has(o, "pause") && opts_has(o, "resume"))
         err_set(em, "--pause and --resume exclude each other.");
     else if (opts_has(o, "background") && opts_has(o, "foreground"))
@@ -117,21 +133,38 @@ static enum err check_options(const struct opts *o, struct errmsg *em)
     return ERR_INVALID;
 }
 
+static enum err add_selector(const struct opts *o, json_t *body,
+                             struct errmsg *em)
+{
+    bool has_nodes = opts_has(o, "on");
+    json_t *selector = has_nodes ? json_array() : json_object();
+    const char *name;
+
+    if (json_object_set_new(body, has_nodes ? "nodes" : "where", selector) != 0)
+        return ERR_NOMEM;
+    for (size_t i = 0; (name = opts_nth(o, "on", i)) != NULL; i++) {
+        if (json_array_append_new(selector, json_string(name)) != 0) {
+            err_set(em, "The name of a node must be UTF-8 text.");
+            return ERR_INVALID;
+        }
+    }
+    return has_nodes ? ERR_OK : image_read_where(o, selector, em);
+}
+
 /* Change the rule as the options say, or else only read it. */
 static enum err send_rule(struct cli *c, const struct opts *o, struct path *p,
                           json_t **out, struct errmsg *em)
 {
-    bool creates = opts_has(o, "where") || opts_has(o, "all");
+    bool creates = count_selectors(o) > 0;
     bool pauses = opts_has(o, "pause") || opts_has(o, "resume");
     bool patches = pauses || sets_mode(o);
     json_auto_t *body = json_pack(
-        "{s:o*, s:o*, s:o*}", "where", creates ? json_object() : NULL, "paused",
+        "{s:o*, s:o*}", "paused",
         pauses ? json_boolean(opts_has(o, "pause")) : NULL, "background",
         sets_mode(o) ? json_boolean(opts_has(o, "background")) : NULL);
     enum err e = body == NULL ? ERR_NOMEM
-                 : creates
-                     ? image_read_where(o, json_object_get(body, "where"), em)
-                     : ERR_OK;
+                 : creates    ? add_selector(o, body, em)
+                              : ERR_OK;
 
     if (e != ERR_OK)
         return e;
@@ -147,7 +180,7 @@ static void note_rule(struct cli *c, const json_t *rollout)
     uint64_t total = api_u64(json_object_get(rollout, "counts"), "total", 0);
     struct errmsg where = {0};
 
-    describe_where(rollout, &where);
+    describe_targets(rollout, &where);
     cli_note(c, "%s:%s rolls out to %s%s (%" PRIu64 " now).",
              api_str(rollout, "name"), api_str(rollout, "channel"),
              json_object_size(json_object_get(rollout, "where")) > 0
@@ -162,8 +195,10 @@ static void note_rule(struct cli *c, const json_t *rollout)
 static void restore_where(const struct cli *c, struct path *p,
                           const json_t *before, struct errmsg *em)
 {
+    const char *field =
+        json_object_get(before, "nodes") != NULL ? "nodes" : "where";
     json_auto_t *body =
-        json_pack("{s:O}", "where", json_object_get(before, "where"));
+        json_pack("{s:O}", field, json_object_get(before, field));
     struct errmsg why = {0};
     struct cli quiet = *c;
 
@@ -209,7 +244,7 @@ static enum err run_rollout(struct cli *c, const struct opts *o, struct path *p,
     if (e != ERR_OK)
         return e;
     rollout_print_warnings(rollout);
-    if (opts_has(o, "where") || opts_has(o, "all"))
+    if (count_selectors(o) > 0)
         note_rule(c, rollout);
     if (api_flag(rollout, "background"))
         cli_note(c, "The downloads use only spare network capacity.");

@@ -60,7 +60,7 @@ static void on_channel_set(enum err e, void *arg)
     job_finish(&job->job, e);
 }
 
-static void write_channel(struct image_job *job)
+void image_write_channel(struct image_job *job)
 {
     if (new_version(job) != NULL && !image_check_channel_signature(job))
         return;
@@ -105,10 +105,12 @@ static void on_receipt_read(enum err e, void *arg)
     }
     job->is_new = job->channel.version[0] == '\0';
     image_channel_etag(&job->channel, job->etag);
-    if (job_check(&job->job, job->is_new ? NULL : job->etag))
-        write_channel(job);
-    else
+    if (!job_check(&job->job, job->is_new ? NULL : job->etag))
         job_finish(&job->job, ERR_MISMATCH);
+    else if (job->choose_target != NULL)
+        job->choose_target(job);
+    else
+        image_write_channel(job);
 }
 
 /* A repetition must not write its signature either, so the receipt is read before the move. */

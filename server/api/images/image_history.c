@@ -1,8 +1,6 @@
 /* GET of the history of an image's channels.
  *
- *     read the histories -> read the channels -> describe each channel
- *
- * A rollback needs no route: it is a conditional PUT of the version `previous`. */
+ *     read the histories -> read the channels -> describe each channel */
 #include <stdio.h>
 #include <string.h>
 
@@ -102,9 +100,8 @@ static json_t *json_moves(const struct channel_target *current,
     return moves;
 }
 
-static json_t *json_previous(const struct image_history_job *get,
-                             const char *channel,
-                             const struct channel_target *t)
+json_t *image_json_previous(const struct node *n, const char *name,
+                            const char *channel, const struct channel_target *t)
 {
     const struct publisher *signer = NULL;
     struct statement s;
@@ -116,12 +113,11 @@ static json_t *json_previous(const struct image_history_job *get,
                          json_known_hash(&t->hash));
     if (*t->signature == '\0')
         return previous;
-    s = channel_target_statement(get->name, channel, t);
-    node_trust_cluster(get->job.node, &s.cluster);
-    if (publishers_verify(&get->job.node->trust.publishers, &s, t->signature,
-                          &signer, &(struct errmsg){0}) != ERR_OK)
-        signer = retired_find_signer(&get->job.node->trust.publishers, &s,
-                                     t->signature);
+    s = channel_target_statement(name, channel, t);
+    node_trust_cluster(n, &s.cluster);
+    if (publishers_verify(&n->trust.publishers, &s, t->signature, &signer,
+                          &(struct errmsg){0}) != ERR_OK)
+        signer = retired_find_signer(&n->trust.publishers, &s, t->signature);
     return json_merge(previous,
                       json_pack("{s:[o], s:o, s:o}", "signatures",
                                 json_signature(t->signature, signer), "counter",
@@ -135,13 +131,13 @@ static bool add_channel(const char *channel,
 {
     struct image_history_job *get = arg;
 
-    get->channels =
-        json_push(get->channels,
-                  json_pack("{s:s, s:o, s:o, s:o}", "channel", channel,
-                            "version", json_text(current->version), "previous",
-                            json_previous(get, channel,
-                                          channel_history_previous(h, current)),
-                            "moves", json_moves(current, h)));
+    get->channels = json_push(
+        get->channels,
+        json_pack("{s:s, s:o, s:o, s:o}", "channel", channel, "version",
+                  json_text(current->version), "previous",
+                  image_json_previous(get->job.node, get->name, channel,
+                                      channel_history_previous(h, current)),
+                  "moves", json_moves(current, h)));
     return get->channels != NULL;
 }
 

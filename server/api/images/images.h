@@ -29,10 +29,12 @@ struct image_job {
     struct channel_target wanted;  /* put, delete: of a channel */
     struct channel_mover mover;    /* put, delete */
     struct kv_receipt receipt;     /* put: of a channel */
-    char *json;                    /* put, patch */
-    char moved[IMAGE_NAME_SIZE];   /* get: the channel of `warnings`, or "" */
-    bool has_moved;                /* get: a PUT has moved that channel */
-    bool allows_fallback;          /* get: see image_find_fallback() */
+    /* rollback: completes `wanted` once `channel` is known, and calls image_write_channel() */
+    void (*choose_target)(struct image_job *job);
+    char *json;                  /* put, patch */
+    char moved[IMAGE_NAME_SIZE]; /* get: the channel of `warnings`, or "" */
+    bool has_moved;              /* get: a PUT has moved that channel */
+    bool allows_fallback;        /* get: see image_find_fallback() */
     /* put, patch: the signature of a version, or "" */
     char signature[MINISIGN_SIGNATURE_SIZE];
     /* ---- */
@@ -68,6 +70,13 @@ void image_channel_etag(const struct channel_target *s,
  * job->wanted, or deletes it if that is empty, provided that the condition holds; it finishes the job. */
 bool image_check_version(struct image_job *job);
 void image_set_channel(struct image_job *job);
+/* [loop] The last step of image_set_channel(), for job->choose_target. */
+void image_write_channel(struct image_job *job);
+
+/* [loop] The schema PreviousTarget, or JSON null if `t` is NULL. NULL: out of memory. */
+json_t *image_json_previous(const struct node *n, const char *name,
+                            const char *channel,
+                            const struct channel_target *t);
 
 /* [http] Record the caller in the job of a request that may move a channel. */
 void image_identify_caller(const struct call *c, struct channel_mover *out);

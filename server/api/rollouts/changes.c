@@ -3,10 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "server/api/auth/login.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/long_poll.h"
+#include "server/api/rollouts/listed_nodes.h"
 #include "server/api/rollouts/progress.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
@@ -29,6 +31,7 @@ struct rollout_change_job {
     struct rollout_view view;
     enum rule_change change;
     bool has_where, has_paused, has_background, has_preload;
+    json_t *nodes;       /* the names or ids in the body, or NULL */
     uint64_t timeout_ms; /* of a release */
     struct kv_edit edit;
     struct config_change stages;
@@ -63,7 +66,10 @@ static void finish_change(struct rollout_change_job *j, enum err e)
 
 static void change_release(void *arg)
 {
-    receipt_clear(&((struct rollout_change_job *)arg)->receipt);
+    struct rollout_change_job *j = arg;
+
+    json_decref(j->nodes);
+    receipt_clear(&j->receipt);
 }
 
 /* ---- images ---------------------------------------------------------------*/
@@ -114,6 +120,7 @@ static enum err edit_rule(struct kv_edit *x, struct slice old, struct buf *out)
     struct rollout_rule rule = {0};
     bool exists = rollout_rule_parse_value(old, &rule) == ERR_OK;
     char etag[ETAG_MAX];
+    enum err e;
 
     if (!job_is_open(&j->job))
         return ERR_CLOSED;
@@ -131,8 +138,14 @@ static enum err edit_rule(struct kv_edit *x, struct slice old, struct buf *out)
                 ROLLOUT_RULES_MAX);
         return refuse(j, PROBLEM_ROLLOUT_REFUSED);
     }
-    if (j->has_where)
+    if (j->nodes != NULL &&
+        (e = rollout_name_nodes(&j->job, j->nodes, rule.nodes, &j->problem)) !=
+            ERR_OK)
+        return e;
+    if (j->has_where) {
         memcpy(rule.where, j->view.rule.where, sizeof rule.where);
+        *rule.nodes = '\0';
+    }
     if (j->has_paused)
         rule.is_paused = j->view.rule.is_paused;
     if (j->has_background)
@@ -224,9 +237,10 @@ static enum err edit_stages(struct config_change *x,
         return ERR_NOT_FOUND;
     if (!job_check(&j->job, revision_etag(record->last, etag)))
         return ERR_MISMATCH;
-    if (!j->has_paused || (record->current == 0 && !j->view.rule.is_paused))
+    if (!j->has_paused || (record->current == 0 && !j->view.rule.is_paused &&
+                           record->release.state != RELEASE_HALTED))
         return ERR_OK;
-    if (record->current == 0) {
+    if (record->current == 0 && j->view.rule.is_paused) {
         err_set(&j->job.em,
                 "%s has no stages under way, so nothing can be paused. `firn "
                 "publish --rollback %s` restores the previous revision.",
@@ -317,6 +331,25 @@ static void read_background(struct json_in *in, struct rollout_change_job *j)
                          j->view.rule.is_background ? "true" : "false");
 }
 
+static void read_nodes(struct json_in *in, struct rollout_change_job *j)
+{
+    json_t *nodes = json_in_array(in, "nodes"), *name;
+    bool is_valid = json_array_size(nodes) > 0;
+    size_t i;
+
+    json_array_foreach(nodes, i, name)
+    {
+        is_valid =
+            is_valid && json_string_length(name) > 0 &&
+            utf8_is_text(json_string_value(name), json_string_length(name));
+    }
+    if (nodes != NULL && !is_valid)
+        json_in_refuse(
+            in, "nodes",
+            "the value must list the name or id of at least one node");
+    j->nodes = json_incref(nodes);
+}
+
 static void read_where(struct json_in *in, struct rollout_change_job *j)
 {
     struct buf where;
@@ -324,10 +357,13 @@ static void read_where(struct json_in *in, struct rollout_change_job *j)
     j->has_where = json_is_object(json_in_any(in, "where"));
     buf_init(&where, sizeof j->view.rule.where);
     image_read_where(in, &where);
-    if (!j->has_where && j->change == RULE_PUT)
+    if (j->has_where && j->nodes != NULL)
+        json_in_refuse(in, "nodes", "`nodes` and `where` exclude each other");
+    if (!j->has_where && j->nodes == NULL && j->change == RULE_PUT)
         json_in_refuse(in, "where",
-                       "`where` must be an object with the labels of the "
-                       "targets; {} selects all nodes");
+                       "a rollout needs `where`, an object with the labels of "
+                       "the targets, or `nodes`, a list of their names; "
+                       "`where` with {} selects all nodes");
     if (j->has_where && !rollout_where_is_valid(json_in_any(in, "where")))
         json_in_refuse(in, "where",
                        "a label has an invisible character, as text that was "
@@ -362,6 +398,7 @@ static void change_rule(struct call *c, enum rule_change change)
 
     if (j == NULL || !json_in_open(&in, c))
         return;
+    read_nodes(&in, j);
     read_where(&in, j);
     read_paused(&in, j);
     read_background(&in, j);

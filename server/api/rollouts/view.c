@@ -73,26 +73,21 @@ static json_t *json_target(const struct rollout_status *s,
                            const struct rollout_target *t)
 {
     const struct progress_report *p = &t->progress;
-    uint64_t done = t->state == TARGET_DONE ? s->bytes
-                    : t->has_progress       ? p->done
-                                            : 0;
-    bool is_skipped =
-        t->skip == SKIP_FORGOTTEN ||
-        (t->skip == SKIP_LOST && s->release.state != RELEASE_HALTED);
     json_t *out = json_pack(
-        "{s:o, s:o, s:b, s:b, s:s, s:o, s:s?, s:o, s:o, s:o, s:o, s:b, s:b}",
+        "{s:o, s:o, s:b, s:b, s:s, s:o, s:s?, s:o, s:o, s:o, s:o, s:b, s:b, "
+        "s:s}",
         "node", json_node_id(&t->node), "name", json_text(t->name), "online",
         (int)t->is_online, "consumer", (int)t->is_consumer, "state",
         target_state_name(t->state), "reason", json_text(t->reason), "path",
         t->path, "stage", json_count(s->release.is_staged ? t->stage : 0),
         "bytes_done",
-        t->path == NULL ? json_u64(done < s->bytes ? done : s->bytes)
-                        : json_null(),
+        t->path == NULL ? json_u64(target_bytes_done(s, t)) : json_null(),
         "sources",
         json_list(p->sources, t->has_progress ? p->sources_len : 0,
                   json_node_id),
         "planned_stage", json_count(t->planned_stage), "skipped",
-        (int)is_skipped, "stalled", (int)t->is_stalled);
+        (int)target_is_skipped(s, t), "stalled", (int)t->is_stalled, "phase",
+        target_phase(s, t));
 
     if (t->has_progress && p->is_yielding)
         out = json_put(out, "yielding", json_true());
@@ -110,6 +105,7 @@ static json_t *json_summary(const struct rollout_rule *rule,
                                            [OUTCOME_IMPOSSIBLE] = "impossible"};
     char summary[ROLLOUT_MESSAGE_SIZE], message[ROLLOUT_MESSAGE_SIZE];
     json_t *counts = json_pack("{s:o}", "total", json_u64(s->len)), *out;
+    bool has_nodes = *rule->nodes != '\0';
 
     rollout_summarize(s, summary);
     *outcome = rollout_judge(s, terms, message);
@@ -123,6 +119,7 @@ static json_t *json_summary(const struct rollout_rule *rule,
         (int)s->is_paused, "stuck", (int)rollout_is_stuck(s), "outcome",
         outcomes[*outcome], "summary", summary, "message", message, "counts",
         counts, "remaining_s", json_count(s->is_unknown ? 0 : s->remaining_s));
+    out = json_put(out, "phase", json_string(rollout_phase(s, *outcome)));
     if (s->is_unknown)
         out = json_put(out, "cut_off", json_true());
     out = json_merge(
@@ -135,9 +132,12 @@ static json_t *json_summary(const struct rollout_rule *rule,
         out,
         is_image(rule)
             ? json_pack("{s:s, s:b, s:o, s:o, s:b}", "channel", rule->channel,
-                        "background", (int)rule->is_background, "where",
-                        labels_to_json(rule->where), "version",
-                        json_text(s->version), "preloading", (int)s->is_preload)
+                        "background", (int)rule->is_background,
+                        has_nodes ? "nodes" : "where",
+                        has_nodes ? rollout_nodes_to_json(rule->nodes)
+                                  : labels_to_json(rule->where),
+                        "version", json_text(s->version), "preloading",
+                        (int)s->is_preload)
             : json_pack("{s:o, s:b, s:o, s:b, s:o, s:o, s:o}", "rollback_to",
                         json_count(s->rollback_to), "rollback",
                         (int)s->is_rollback, "revision", json_u64(s->revision),
@@ -175,11 +175,11 @@ json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule)
 
 void rule_etag(const struct rollout_rule *rule, char out[static ETAG_MAX])
 {
-    char text[sizeof rule->where + IMAGE_NAME_SIZE + 4];
+    char text[sizeof rule->where + sizeof rule->nodes + IMAGE_NAME_SIZE + 4];
 
-    snprintf(text, sizeof text, "%d %s %s",
+    snprintf(text, sizeof text, "%d %s %s\n%s",
              rule->is_paused + 2 * rule->is_background, rule->preload.version,
-             rule->where);
+             rule->where, rule->nodes);
     etag_of_bytes(text, strlen(text), out);
 }
 
@@ -254,16 +254,20 @@ static enum err read_image(struct rollout_view *v, struct rollout_status *out)
     return e;
 }
 
-static json_t *json_fetched(const struct rollout_status *s)
+static json_t *json_bytes(const struct rollout_status *s)
 {
+    struct rollout_progress progress = rollout_measure(s);
     struct fetched_bytes sum = {0};
 
     for (size_t i = 0; i < s->len; i++) {
         sum.total += s->targets[i].progress.fetched.total;
         sum.from_consumers += s->targets[i].progress.fetched.from_consumers;
     }
-    return json_pack("{s:o, s:o}", "bytes_fetched", json_u64(sum.total),
-                     "bytes_from_consumers", json_u64(sum.from_consumers));
+    return json_pack("{s:o, s:o, s:o, s:o}", "bytes_done",
+                     json_u64(progress.bytes_done), "bytes_total",
+                     json_u64(progress.bytes_total), "bytes_fetched",
+                     json_u64(sum.total), "bytes_from_consumers",
+                     json_u64(sum.from_consumers));
 }
 
 static enum err read_config(struct rollout_view *v, struct rollout_status *out)
@@ -306,16 +310,17 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
     for (size_t i = 0; i < s.len; i++)
         targets = json_push(targets, json_target(&s, &s.targets[i]));
     if (e == ERR_OK)
-        out->json =
-            json_merge(json_summary(&v->rule, &s, v->terms, &out->outcome),
-                       json_pack("{s:O, s:b, s:o}", "targets", targets,
-                                 "confirmed", (int)v->is_confirmed, "warnings",
-                                 json_rollout_warnings(&s)));
+        out->json = json_merge(
+            json_summary(&v->rule, &s, v->terms, &out->outcome),
+            json_pack("{s:O, s:o, s:b, s:o}", "targets", targets, "percent",
+                      json_u64(rollout_measure(&s).percent), "confirmed",
+                      (int)v->is_confirmed, "warnings",
+                      json_rollout_warnings(&s, v->rule.nodes)));
     if (is_image(&v->rule)) {
         out->json =
             json_merge(out->json, json_attendance(v->daemon->fleet->rollouts,
                                                   &v->rule, &s));
-        out->json = json_merge(out->json, json_fetched(&s));
+        out->json = json_merge(out->json, json_bytes(&s));
         rule_etag(&v->rule, out->etag);
     } else {
         revision_etag(s.revision, out->etag);

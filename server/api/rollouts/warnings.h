@@ -7,5 +7,6 @@
 
 #include "server/fleet/rollout/status.h"
 
-/* The field `warnings` of the schema Rollout. NULL: out of memory. */
-json_t *json_rollout_warnings(const struct rollout_status *s);
+/* The field `warnings` of the schema Rollout. `nodes` is that of the rule. NULL: out of memory. */
+json_t *json_rollout_warnings(const struct rollout_status *s,
+                              const char *nodes);

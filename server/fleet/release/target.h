@@ -32,6 +32,8 @@ struct rollout_target {
     bool is_stalled;    /* PENDING: its latest attempt has failed */
     const char *reason; /* a clause, or the error of a follower; "" if DONE */
     char *own_reason;   /* NULL, or memory for `reason`, which a status frees */
+    /* It has a preloaded version, but may still refuse the move of the channel. */
+    bool is_unconfirmed;
     bool has_progress;
     struct progress_report progress; /* DONE: only `fetched` is set */
 

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "images/holders.h"
 #include "images/labels.h"
 #include "server/fleet/rollout/rules.h"
@@ -43,6 +44,9 @@ struct rollout_copy {
     uint64_t refused_ms; /* since when the goal is refused; 0: it is not */
     bool has_rule;       /* in this pass */
     bool is_background;
+    /* How far an unfinished download has come. A pause ends its transfer, but its parts stay. */
+    struct hash unfinished;
+    uint64_t unfinished_bytes;
     /* The latest completed download of this slot. */
     struct hash downloaded;
     struct fetched_bytes fetched;
@@ -175,8 +179,10 @@ static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
         apply_mode(d);
     if (event != HOLD_ENDED && event != HOLD_LOST)
         return;
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         note_download(d);
+        d->unfinished_bytes = 0;
+    }
     if (e == ERR_OK || event == HOLD_LOST) {
         d->state = PROGRESS_RUNNING;
     } else if (e != ERR_NO_SPACE || !free_space(h->table->owner, d)) {
@@ -233,11 +239,22 @@ bool deliveries_get_progress(const struct deliveries *k,
                              struct progress_report *out)
 {
     const struct rollout_copy *d;
+    uint64_t earlier = 0;
+    bool is_running = false;
 
-    for (size_t it = 0; (d = hold_next(&k->table, &it)) != NULL;)
-        if (hash_equal(&d->hold.hash, hash) && get_progress(&d->hold, out))
-            return true;
-    return false;
+    for (size_t it = 0; (d = hold_next(&k->table, &it)) != NULL;) {
+        if (hash_equal(&d->unfinished, hash))
+            earlier = max_u64(earlier, d->unfinished_bytes);
+        if (!is_running && hash_equal(&d->hold.hash, hash))
+            is_running = get_progress(&d->hold, out);
+    }
+    if (!is_running)
+        *out =
+            (struct progress_report){.hash = *hash, .state = PROGRESS_PAUSED};
+    /* A new transfer needs a moment to count the parts of the earlier one. */
+    if (out->done == 0)
+        out->done = earlier;
+    return is_running || earlier > 0;
 }
 
 /* A failure stays reported until an attempt delivers, so that retries cause no writes. A transfer
@@ -248,6 +265,10 @@ static void update_state(struct rollout_copy *w)
 
     if (!get_progress(&w->hold, &r))
         return;
+    if (r.done > 0) {
+        w->unfinished = r.hash;
+        w->unfinished_bytes = r.done;
+    }
     if (r.state == PROGRESS_RUNNING && r.sources_len > 0)
         w->state = PROGRESS_RUNNING;
     else if (r.state == PROGRESS_NO_SOURCE || r.state == PROGRESS_BAD_DATA)
@@ -327,6 +348,21 @@ static bool is_tagged(struct rollout_copy **slots, const struct hash *hash)
     return false;
 }
 
+/* A move ends the preload before its copy has the next tag. The node has the content throughout. */
+static void report_promoted(struct rollout_copy **slots,
+                            struct target_report *report)
+{
+    const struct goal_report *current = &report->goals[GOAL_CHANNEL];
+    struct goal_report *preload = &report->goals[GOAL_PRELOAD];
+
+    if (*preload->version != '\0' || current->state != PROGRESS_RUNNING ||
+        hash_equal(&current->hash, &no_content) ||
+        !hash_equal(&current->hash, &slots[SLOT_PRELOAD]->hold.tagged))
+        return;
+    *preload = *current;
+    preload->state = PROGRESS_COMPLETED;
+}
+
 static void follow_rule(struct deliveries *k, const struct rollout_rule *r)
 {
     struct target_report report = {
@@ -355,12 +391,13 @@ static void follow_rule(struct deliveries *k, const struct rollout_rule *r)
 
         slots[goal_slots[kind]]->is_background = r->is_background;
         apply_mode(slots[goal_slots[kind]]);
-        pursue(slots[goal_slots[kind]], is_allowed ? goal.image : NULL);
         update_state(slots[goal_slots[kind]]);
+        pursue(slots[goal_slots[kind]], is_allowed ? goal.image : NULL);
         report_goal(slots[goal_slots[kind]], &goal, &report.goals[kind]);
         report.goals[kind].fetched =
             find_fetched(slots, &report.goals[kind].hash);
     }
+    report_promoted(slots, &report);
     target_report_put(k->cfg.reports, r->name, r->channel, &report);
     release_unneeded(k, slots);
 }
@@ -368,6 +405,12 @@ static void follow_rule(struct deliveries *k, const struct rollout_rule *r)
 static void on_loaded(void *owner)
 {
     deliveries_reconcile(owner);
+}
+
+static bool is_own_rule(const struct node *n, const struct rollout_rule *r)
+{
+    return *r->nodes != '\0' ? rollout_nodes_have(r->nodes, n->name)
+                             : labels_have(n->labels.text, r->where);
 }
 
 static void run_pass(struct defer *defer)
@@ -385,7 +428,7 @@ static void run_pass(struct defer *defer)
     }
     k->has_read_rules = true;
     for (size_t it = 0; (r = rollout_rules_next(k->cfg.rules, &it)) != NULL;)
-        if (labels_have(k->cfg.node->labels.text, r->where))
+        if (is_own_rule(k->cfg.node, r))
             follow_rule(k, r);
     for (size_t it = 0; (d = hold_next(&k->table, &it)) != NULL;) {
         if (d->has_rule) {

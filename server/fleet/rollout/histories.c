@@ -242,6 +242,19 @@ void histories_read(struct consensus *consensus, const char *name,
         done(ERR_NOMEM, arg);
 }
 
+void histories_get(struct catalogue *c, const char *name, const char *channel,
+                   const json_t *stored, struct channel_target *current,
+                   struct channel_history *h)
+{
+    const json_t *value = json_object_get(stored, channel);
+
+    if (value == NULL || json_is_null(value))
+        get_entry_history(c, name, channel, h);
+    else
+        channel_history_parse(value, h);
+    get_stored_target(c, name, channel, current);
+}
+
 enum err histories_visit(struct catalogue *c, const char *name, json_t *stored,
                          history_visit_fn *visit, void *arg)
 {
@@ -257,11 +270,7 @@ enum err histories_visit(struct catalogue *c, const char *name, json_t *stored,
             return ERR_NOMEM;
     json_object_foreach(stored, channel, value)
     {
-        if (json_is_null(value))
-            get_entry_history(c, name, channel, &h);
-        else
-            channel_history_parse(value, &h);
-        get_stored_target(c, name, channel, &current);
+        histories_get(c, name, channel, stored, &current, &h);
         if (!visit(channel, &current, &h, arg))
             return ERR_NOMEM;
     }

@@ -42,6 +42,11 @@ void histories_read(struct consensus *consensus, const char *name,
                     bool may_be_stale, json_t *stored, catalogue_done_fn *done,
                     void *arg);
 
+/* The history of one channel after histories_read(). `current` is as for histories_visit(). */
+void histories_get(struct catalogue *c, const char *name, const char *channel,
+                   const json_t *stored, struct channel_target *current,
+                   struct channel_history *h);
+
 /* `current` is the target that the members have stored, even if this node refuses it. Its version
  * is "" if the channel was deleted. Returns false if memory runs out. */
 typedef bool history_visit_fn(const char *channel,

@@ -77,6 +77,8 @@ static void judge_target(const struct rollouts *r,
         t->progress.fetched = report.goals[goal->kind].fetched;
     } else if (!t->is_online) {
         t->state = TARGET_OFFLINE;
+        t->is_unconfirmed =
+            goal->kind == GOAL_CHANNEL && has_content(&report, goal);
         t->reason = "it is offline";
     } else if (!h->has_reported) {
         t->reason = "it has not reported its labels yet";
@@ -101,6 +103,10 @@ static void judge_target(const struct rollouts *r,
         t->state = failures[state].is_final ? TARGET_FAILED : TARGET_PENDING;
         t->is_stalled = !failures[state].is_final;
         t->reason = failures[state].reason;
+    } else if (goal->kind == GOAL_CHANNEL && has_content(&report, goal)) {
+        t->is_unconfirmed = true;
+        t->reason = "it has the version, but has not confirmed the move of the "
+                    "channel";
     } else {
         t->reason = s->is_paused ? "the rollout is paused"
                                  : "it has not reported the version yet";
@@ -112,8 +118,14 @@ static enum err is_target(struct rollouts *r, const struct rollout_rule *rule,
                           const struct cluster_member *m, const struct host *h,
                           struct rollout_status *s, bool *out)
 {
-    enum err e = host_has_labels(h, rule->where, out);
+    enum err e;
 
+    if (*rule->nodes != '\0') {
+        *out =
+            rollout_nodes_have(rule->nodes, hosts_name(r->cfg.hosts, &m->id));
+        return ERR_OK;
+    }
+    e = host_has_labels(h, rule->where, out);
     if (e != ERR_OK || *out || h->has_reported)
         return e;
     *out =
@@ -154,6 +166,10 @@ static void find_obstacle(const struct rollout_rule *rule, const char *wanted,
                  "The rollout no longer delivers %s:%.100s; the channel points "
                  "at %s.",
                  rule->name, wanted, s->version);
+    else if (s->len == 0 && *rule->nodes != '\0')
+        snprintf(s->obstacle, sizeof s->obstacle,
+                 "The rollout has no targets, because none of its nodes is a "
+                 "member.");
     else if (s->len == 0 && s->joining == NULL)
         snprintf(s->obstacle, sizeof s->obstacle,
                  "The rollout has no targets, because no node has the labels "
@@ -212,7 +228,7 @@ static bool find_progress(const struct rollouts *r, const struct hash *hash,
     if (queried != NULL)
         t->progress = *queried;
     /* Any other state is that of an earlier download. */
-    return queried != NULL && queried->state < PROGRESS_PAUSED;
+    return queried != NULL && queried->state <= PROGRESS_PAUSED;
 }
 
 void image_status_add_progress(struct rollouts *r,
@@ -222,18 +238,18 @@ void image_status_add_progress(struct rollouts *r,
     const struct image *im =
         rollout_rule_choose(rule, r->cfg.catalogue, s->version).image;
     struct node_id *nodes =
-        im != NULL && !s->is_paused ? calloc(s->len + 1, sizeof *nodes) : NULL;
+        im != NULL ? calloc(s->len + 1, sizeof *nodes) : NULL;
     bool lacks_estimate = false;
     size_t len = 0;
 
     if (nodes == NULL)
         return;
     for (struct rollout_target *t = s->targets; t < s->targets + s->len; t++) {
-        if (t->state != TARGET_PENDING)
+        if (t->state != TARGET_PENDING || t->is_unconfirmed)
             continue;
         nodes[len++] = t->node;
         t->has_progress = find_progress(r, &im->hash, t);
-        if (t->has_progress && !t->is_stalled)
+        if (t->has_progress && !t->is_stalled && !s->is_paused)
             t->reason = t->progress.is_yielding
                             ? "it is yielding to other traffic"
                             : "it has not finished the download yet";
@@ -243,7 +259,7 @@ void image_status_add_progress(struct rollouts *r,
         if (t->has_progress)
             s->remaining_s = max_u64(s->remaining_s, t->progress.remaining_s);
     }
-    if (lacks_estimate)
+    if (lacks_estimate || s->is_paused)
         s->remaining_s = 0;
     progress_queries_refresh(r->progress, &im->hash, nodes, len, NULL, NULL);
     free(nodes);

@@ -9,6 +9,47 @@
 #include "base/text.h"
 #include "images/labels.h"
 
+/* 0.9.0 ignores `nodes`, and would take an empty `where` for all members. */
+#define WHERE_OF_NODES "rollout=has a list of nodes\n"
+
+/* ---- a list of nodes ------------------------------------------------------*/
+
+bool rollout_nodes_have(const char *nodes, const char *name)
+{
+    size_t len = strlen(name);
+
+    for (const char *at = nodes; *at != '\0'; at = strchr(at, '\n') + 1)
+        if (strncmp(at, name, len) == 0 && at[len] == '\n')
+            return true;
+    return false;
+}
+
+enum err rollout_nodes_add(char nodes[static ROLLOUT_NODES_MAX + 1],
+                           const char *name)
+{
+    size_t used = strlen(nodes), len = strlen(name);
+
+    if (len == 0 || !utf8_is_text(name, len))
+        return ERR_INVALID;
+    if (rollout_nodes_have(nodes, name))
+        return ERR_OK;
+    if (len >= ROLLOUT_NODES_MAX - used)
+        return ERR_LIMIT;
+    snprintf(nodes + used, len + 2, "%s\n", name);
+    return ERR_OK;
+}
+
+json_t *rollout_nodes_to_json(const char *nodes)
+{
+    json_auto_t *names = json_array();
+
+    for (const char *at = nodes; *at != '\0'; at = strchr(at, '\n') + 1)
+        if (json_array_append_new(names, json_stringn(at, strcspn(at, "\n"))) !=
+            0)
+            return NULL;
+    return json_incref(names);
+}
+
 /* ---- the key --------------------------------------------------------------*/
 
 void rollout_rule_key(const char *name, const char *channel,
@@ -54,6 +95,20 @@ static bool parse_where(json_t *where, struct rollout_rule *out)
     return is_valid;
 }
 
+static bool parse_nodes(const json_t *nodes, struct rollout_rule *out)
+{
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach(nodes, i, name)
+    {
+        if (!json_is_string(name) ||
+            rollout_nodes_add(out->nodes, json_string_value(name)) != ERR_OK)
+            return false;
+    }
+    return *out->nodes != '\0';
+}
+
 static void parse_preload(const json_t *preload, struct rollout_rule *out)
 {
     const char *hash = json_string_value(json_object_get(preload, "hash"));
@@ -73,6 +128,7 @@ static void parse_preload(const json_t *preload, struct rollout_rule *out)
 enum err rollout_rule_parse_value(struct slice value, struct rollout_rule *out)
 {
     json_auto_t *root = stored_load(value);
+    const json_t *nodes = json_object_get(root, "nodes");
     struct hash digest;
 
     if (root == NULL)
@@ -83,6 +139,9 @@ enum err rollout_rule_parse_value(struct slice value, struct rollout_rule *out)
     out->is_paused = json_is_true(json_object_get(root, "paused"));
     out->is_background = json_is_true(json_object_get(root, "background"));
     parse_preload(json_object_get(root, "preload"), out);
+    *out->where = *out->nodes = '\0';
+    if (nodes != NULL)
+        return parse_nodes(nodes, out) ? ERR_OK : ERR_PARSE;
     return parse_where(json_object_get(root, "where"), out) ? ERR_OK
                                                             : ERR_PARSE;
 }
@@ -105,14 +164,15 @@ enum err rollout_rule_parse(const struct kv_entry *e, struct rollout_rule *out)
 
 enum err rollout_rule_format(const struct rollout_rule *r, struct buf *out)
 {
+    bool has_nodes = *r->nodes != '\0';
     char hash[HASH_TEXT_SIZE], *text;
     json_auto_t *root = NULL;
     enum err e;
 
     hash_format(&r->preload.hash, hash);
     root = json_pack(
-        "{s:o, s:o, s:b, s:o*, s:o}", "where", labels_to_json(r->where),
-        "release",
+        "{s:o, s:o, s:b, s:o*, s:o}", "where",
+        labels_to_json(has_nodes ? WHERE_OF_NODES : r->where), "release",
         r->release.id != 0 ? release_format(&r->release) : json_null(),
         "paused", (int)r->is_paused, "background",
         r->is_background ? json_true() : NULL, "preload",
@@ -123,6 +183,9 @@ enum err rollout_rule_format(const struct rollout_rule *r, struct buf *out)
                         (json_int_t)r->preload.after, "member",
                         (json_int_t)r->preload.member, "standalone",
                         r->preload.is_standalone ? json_true() : NULL));
+    if (has_nodes && json_object_set_new(root, "nodes",
+                                         rollout_nodes_to_json(r->nodes)) != 0)
+        return ERR_NOMEM;
     text = root != NULL ? json_dumps(root, JSON_COMPACT) : NULL;
     e = text != NULL ? buf_add(out, text, strlen(text)) : ERR_NOMEM;
     free(text);

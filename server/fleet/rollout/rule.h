@@ -18,12 +18,16 @@
 #include "server/fleet/release/release.h"
 
 #define ROLLOUT_KEY_PREFIX KV_OWN_PREFIX "rollouts/"
-#define ROLLOUT_WHERE_MAX 1000 /* bytes */
+#define ROLLOUT_WHERE_MAX 1000  /* bytes */
+#define ROLLOUT_NODES_MAX 16000 /* bytes of all names, and one more for each */
 
 struct rollout_rule {
     char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
     /* The labels of the targets, as in images/labels.h; "": all members. */
     char where[ROLLOUT_WHERE_MAX + 1];
+    /* The names of the targets, each followed by a newline. Unless this is "", it replaces `where`.
+     * A name, unlike an id, survives the replacement of its host. */
+    char nodes[ROLLOUT_NODES_MAX + 1];
     bool is_paused;
     bool is_background; /* see transfers/background.h */
     /* A version that the targets fetch before the channel moves. It lapses once the channel's key
@@ -46,6 +50,13 @@ void rollout_rule_key(const char *name, const char *channel,
                       char out[static KV_KEY_MAX + 1]);
 /* Would the parsers accept these labels, apart from their length? */
 bool rollout_where_is_valid(json_t *where);
+/* Add a name to `nodes`, unless it is there. ERR_INVALID: it is no line of text. ERR_LIMIT */
+ERR_RESULT enum err rollout_nodes_add(char nodes[static ROLLOUT_NODES_MAX + 1],
+                                      const char *name);
+/* Does `nodes` have this name? */
+bool rollout_nodes_have(const char *nodes, const char *name);
+/* The names as an array. NULL: out of memory. */
+json_t *rollout_nodes_to_json(const char *nodes);
 /* These fail with ERR_PARSE, also if memory runs out. The second keeps the name and the channel. */
 ERR_RESULT enum err rollout_rule_parse(const struct kv_entry *e,
                                        struct rollout_rule *out);

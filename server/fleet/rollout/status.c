@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "base/text.h"
 
 #define NAMED_MAX 3
@@ -74,6 +75,7 @@ enum err rollout_status_add(struct rollout_status *s,
     s->len++;
     s->counts[t->state]++;
     s->stalled += t->is_stalled;
+    s->unconfirmed += t->is_unconfirmed && t->state != TARGET_FAILED;
     return ERR_OK;
 }
 
@@ -90,6 +92,78 @@ enum rollout_state rollout_status_state(const struct rollout_status *s)
     if (s->counts[TARGET_FAILED] > 0)
         return ROLLOUT_FAILED;
     return s->counts[TARGET_OFFLINE] > 0 ? ROLLOUT_WAITING : ROLLOUT_COMPLETED;
+}
+
+const char *rollout_phase(const struct rollout_status *s,
+                          enum rollout_outcome outcome)
+{
+    enum rollout_state state = rollout_status_state(s);
+
+    /* The release has tolerated the targets that lack the content. */
+    if (s->release.state == RELEASE_COMPLETED && outcome == OUTCOME_SUCCESS)
+        state = ROLLOUT_COMPLETED;
+    return state == ROLLOUT_FAILED && s->release.state == RELEASE_HALTED
+               ? "halted"
+               : rollout_state_name(state);
+}
+
+bool target_is_skipped(const struct rollout_status *s,
+                       const struct rollout_target *t)
+{
+    return t->skip == SKIP_FORGOTTEN ||
+           (t->skip == SKIP_LOST && s->release.state != RELEASE_HALTED);
+}
+
+const char *target_phase(const struct rollout_status *s,
+                         const struct rollout_target *t)
+{
+    if (t->state != TARGET_DONE && target_is_skipped(s, t))
+        return "skipped";
+    if (t->state != TARGET_PENDING)
+        return target_state_name(t->state);
+    if (t->is_stalled)
+        return "stalled";
+    if (t->is_unconfirmed)
+        return "confirming";
+    if (s->release.is_staged
+            ? t->stage == 0
+            : s->is_paused || rollout_status_state(s) == ROLLOUT_IDLE)
+        return "waiting";
+    if (t->is_on_trial)
+        return "testing";
+    /* A follower does not report whether it is fetching or applying its revision. */
+    return t->path == NULL ? "downloading" : "pending";
+}
+
+uint64_t target_bytes_done(const struct rollout_status *s,
+                           const struct rollout_target *t)
+{
+    if (t->state == TARGET_DONE || t->is_unconfirmed)
+        return s->bytes;
+    return t->has_progress ? min_u64(t->progress.done, s->bytes) : 0;
+}
+
+struct rollout_progress rollout_measure(const struct rollout_status *s)
+{
+    struct rollout_progress sum = {0};
+    double done = 0, total = 0;
+
+    for (const struct rollout_target *t = s->targets; t < s->targets + s->len;
+         t++) {
+        if (t->state != TARGET_DONE && target_is_skipped(s, t))
+            continue;
+        total++;
+        if (t->path != NULL || s->bytes == 0) {
+            done += t->state == TARGET_DONE;
+            continue;
+        }
+        done += (double)target_bytes_done(s, t) / (double)s->bytes;
+        /* Any member can write the size of a version. */
+        sum.bytes_done += min_u64(target_bytes_done(s, t), PROGRESS_FIGURE_MAX);
+        sum.bytes_total += min_u64(s->bytes, PROGRESS_FIGURE_MAX);
+    }
+    sum.percent = total > 0 ? (unsigned)(100 * done / total) : 0;
+    return sum;
 }
 
 bool rollout_is_stuck(const struct rollout_status *s)
@@ -153,8 +227,8 @@ static void name_targets(const struct rollout_status *s,
             named++;
         }
     }
-    snprintf(text, sizeof text, " %zu more %s not have it.", missing - named,
-             missing - named == 1 ? "target does" : "targets do");
+    snprintf(text, sizeof text, " %zu more %s not done.", missing - named,
+             missing - named == 1 ? "target is" : "targets are");
     if (missing > named)
         append(message, text);
 }
@@ -173,8 +247,16 @@ void rollout_summarize(const struct rollout_status *s,
         snprintf(out, ROLLOUT_MESSAGE_SIZE, "%s", s->obstacle);
     else
         snprintf(out, ROLLOUT_MESSAGE_SIZE, "%zu of %zu %s %s.",
-                 s->counts[TARGET_DONE], s->len,
+                 s->counts[TARGET_DONE] + s->unconfirmed, s->len,
                  s->len == 1 ? "target has" : "targets have", s->title);
+    if (*s->obstacle == '\0' && s->unconfirmed > 0) {
+        char text[REASON_SIZE];
+
+        snprintf(text, sizeof text,
+                 " %zu %s not confirmed the move of the channel yet.",
+                 s->unconfirmed, s->unconfirmed == 1 ? "has" : "have");
+        append(out, text);
+    }
     if (s->is_unconfirmed)
         append(out, " This node cannot confirm that, because it does not reach "
                     "a majority of the voters.");

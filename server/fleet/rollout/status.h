@@ -60,7 +60,7 @@ struct rollout_status {
     struct rollout_target *targets;
     size_t len, cap;
     size_t counts[TARGET_STATES];
-    size_t stalled;
+    size_t stalled, unconfirmed;
 };
 
 void rollout_status_clear(struct rollout_status *s);
@@ -69,6 +69,27 @@ ERR_RESULT enum err rollout_status_add(struct rollout_status *s,
                                        const struct rollout_target *t);
 
 enum rollout_state rollout_status_state(const struct rollout_status *s);
+/* The states in the words of the dashboard and of a terminal, which are finer than those of scripts.
+ * docs/reference/rollouts.md lists them. */
+const char *rollout_phase(const struct rollout_status *s,
+                          enum rollout_outcome outcome);
+const char *target_phase(const struct rollout_status *s,
+                         const struct rollout_target *t);
+
+/* Has the release continued without this target? */
+bool target_is_skipped(const struct rollout_status *s,
+                       const struct rollout_target *t);
+/* The bytes of an image that this target has, as far as image_status_add_progress() knows them. */
+uint64_t target_bytes_done(const struct rollout_status *s,
+                           const struct rollout_target *t);
+
+/* Sums over the targets that the release has not skipped. */
+struct rollout_progress {
+    uint64_t bytes_done, bytes_total; /* of an image */
+    unsigned percent; /* of these bytes, or else of the targets; rounded down */
+};
+struct rollout_progress rollout_measure(const struct rollout_status *s);
+
 /* Does the rollout need an operator, unless its cause passes soon? */
 bool rollout_is_stuck(const struct rollout_status *s);
 

@@ -97,9 +97,9 @@ test('several members in one URL', async (t) => {
       await run(['images', 'rollout', `${name}:stable`, '--all'], { at: /^PUT/ });
       await run([...promote(1), '--preload'], { at: /^PATCH/ }, { env });
       await run([...promote(2), '--from', '1'], { at: /^PUT/, between }, { env });
-      await run([...rollback, '--preload'], { at: /^PUT/ }, { env });
+      await run([...rollback, '--preload'], { at: /^POST/ }, { env });
       await run([...promote(1), '--wait'], { at: /^GET.*rollout.*version/ }, { env });
-      await run([...rollback, '--from', '1'], { at: /^PUT/, between }, { env });
+      await run([...rollback, '--from', '1'], { at: /^POST/, between }, { env });
       assert.equal(await moves(name), '1 2 3 2 1 2 3');
     });
   }

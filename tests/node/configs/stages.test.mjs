@@ -100,6 +100,25 @@ describe('stages', { concurrency: 3 }, () => {
     await job.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
   });
 
+  test('a release without stages counts its hosts when it halts, and a resumption retries the failed one', async (t) => {
+    const [hub] = await startCluster(t, 1);
+    const [good, picky] = [hub, await addConsumer(t, hub, 'picky')].map((node) => follow(t, node));
+    mkdirSync(join(good.cwd, 'tolerant'));
+    await hub.succeed(['publish', 'app', folderOf({ a: 'one' })]);
+    await untilTargets(hub, 2);
+    await hub.succeed(['publish', 'app', folderOf({ a: 'bad' })]);
+    await until('the release has halted', async () => {
+      const { phase, counts } = await rolloutOf(hub);
+      return phase === 'halted' && counts.done === 1;
+    });
+    assert.equal((await rolloutOf(hub)).percent, 50);
+    assert.match((await hub.succeed(['publish', '--status', 'app'])).err, /--resume app/);
+
+    mkdirSync(join(picky.cwd, 'tolerant'));
+    await hub.succeed(['publish', '--resume', 'app', '--wait']);
+    assert.deepEqual([good.runs(), picky.runs()], [['one', 'bad'], ['one', 'bad', 'one', 'bad']]);
+  });
+
   test('a release skips, tolerates and names hosts, and twin jobs share it', async (t) => {
     const ci = newPublisher(t);
     const [hub] = await startCluster(t, 1);

@@ -194,6 +194,13 @@ async function addRollout(world) {
   return { params: { name, channel: 'stable' } };
 }
 
+async function addMovedChannel(world) {
+  const { params: { name } } = await addImage(world);
+  await addImage(world, name, '2');
+  for (const version of '12') await world.node.api('PUT', `/images/${name}/stable`, { json: { version } });
+  return { params: { name, channel: 'stable' } };
+}
+
 const listOf = (make) => async (world) => ({ node: (await twice(() => make(world)))[0]?.node });
 
 /** By the beginning of a path; the longest one applies. */
@@ -251,6 +258,7 @@ export const resources = {
   },
   '/p2p': async ({ scope }) => ({ node: await Firnd.start(scope) }),
   '/images/{name}/{channel}/rollout': addRollout,
+  '/images/{name}/{channel}/rollback': addMovedChannel,
   '/configs/{name}': addConfiguration,
   '/services/{name}': addService,
   '/services/{name}/call/{path}': startService,
@@ -352,6 +360,12 @@ export const requests = {
   importFile: ({ single, url }) => ({ node: single, json: { url, max_bps: rate() } }),
   putImagePlacement: () => ({ json: { replicas: 2 } }),
 
+  rollBackChannel: async ({ node, scope }, { params: { name } }) => {
+    const { previous: { version, hash } } = await node.api('GET', `/images/${name}/stable/rollback`);
+    const signature = newPublisher(scope).sign(
+      { cluster: await clusterId(node), kind: 'channel', name, channel: 'stable', version, hash, counter: 1 });
+    return { json: { from: '2', version, counter: 1, signature }, observe: `${API}/images/${name}/stable` };
+  },
   listRollouts: listOf(addRollout),
   putImageRollout: () => ({ json: { where: { role: unique() } } }),
   patchImageRollout: () => ({ json: { where: { role: unique() } } }),

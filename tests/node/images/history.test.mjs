@@ -16,6 +16,7 @@ import { until } from '../lib/wait.mjs';
 const ROLLBACK = ['images', 'rollback', 'os:stable'];
 
 const move = (node, version) => node.api('PUT', '/images/os/stable', { json: { version: `${version}` } });
+const rollBack = (node, json, headers) => node.call('POST', '/api/v1/images/os/stable/rollback', { json, headers });
 const versionOf = async (node) => (await node.api('GET', '/images/os/stable')).version;
 const historyOf = async (node) => (await node.api('GET', '/image-history/os')).channels;
 const movesOf = async (node) => (await historyOf(node))[0].moves
@@ -39,7 +40,17 @@ async function checkRollback(a, b) {
   await a.succeed([...ROLLBACK, '--from', '2']);
   assert.equal(await versionOf(b), '1');
   assert.match((await a.cli([...ROLLBACK, '--from', '2'])).err, /points at 1, not at 2/);
-  await b.succeed(ROLLBACK);
+
+  // Over REST, a repetition succeeds, and does not return to the bad version.
+  assert.equal((await rollBack(b, { from: '2' })).body.version, '1');
+  for (const json of [{ from: '3' }, { from: '2', version: '3' }, { from: '1', version: '3' }]) {
+    const { status, body } = await rollBack(a, json);
+    assert.deepEqual([status, body.code, body.version], [409, 'channel_moved', '1'], JSON.stringify(json));
+  }
+  assert.equal((await rollBack(a, {})).status, 400);
+  assert.equal(await movesOf(a), '2>1 2>2 1>2 >1');
+
+  assert.match((await b.succeed(ROLLBACK)).err, /os:stable was rolled back from 2\. Another rollback returns to that version/);
   assert.equal(await versionOf(a), '2');
 }
 
@@ -51,6 +62,19 @@ describe('the history of channels', { concurrency: 3 }, () => {
     await admit(a, consumer, '--consumer');
     await addVersions([a, b, consumer], 4);
     await checkRollback(a, b);
+
+    await move(a, 3);
+    const twins = await Promise.all([a, b, a, b].map((node) => rollBack(node, { from: '3' })));
+    assert.deepEqual(twins.map(({ status, body }) => `${status} ${body.version}`), Array(4).fill('200 2'));
+    assert.match(await movesOf(b), /^3>2 2>3 1>2 /);
+    await move(a, 4);
+    assert.equal((await rollBack(b, { from: '3' })).body.code, 'channel_moved');
+    // With a key, a late repetition leaves even a new promotion of the same version alone.
+    for (const node of [a, b]) {
+      assert.equal((await rollBack(node, { from: '4' }, { 'Idempotency-Key': 'the rollback of version 4' })).body.version, '2');
+      await move(node, 4);
+    }
+    assert.match(await movesOf(a), /^4>4 2>4 4>2 2>4 3>2 /);
 
     await Promise.all([1, 2, 3, 4].flatMap((version) => [move(a, version), move(b, version)]));
     const [{ moves, version }] = await historyOf(a);

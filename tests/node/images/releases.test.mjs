@@ -62,6 +62,18 @@ describe('rollouts', { concurrency: 3 }, () => {
     await expect(204, 'deleteImageRollout', image);
     await refused(404, 'rollout_not_found', 'deleteImageRollout', image);
 
+    const rollback = '/api/v1/images/os/stable/rollback';
+    await refused(404, 'image_not_found', 'rollBackChannel', rollback, { json: { from: '1' } });
+    await node.api('PUT', '/images/os/stable', { json: { version: '1' } });
+    await refused(409, 'no_previous_version', 'getChannelRollback', rollback);
+    await node.addImage('os:2');
+    await node.api('PUT', '/images/os/stable', { json: { version: '2' } });
+    assert.equal((await expect(200, 'getChannelRollback', `${rollback}?from=2`)).body.previous.version, '1');
+    await refused(400, 'invalid_request', 'rollBackChannel', rollback, { json: { from: 'a b' } });
+    assert.equal((await expect(200, 'rollBackChannel', rollback, { json: { from: '2' } })).body.version, '1');
+    await refused(409, 'channel_moved', 'getChannelRollback', `${rollback}?from=2`);
+    assert.equal((await expect(200, 'getChannelRollback', rollback)).body.warnings[0].code, 'rolled_back');
+
     const { tarOf } = configHelpers(t);
     await refused(404, 'config_not_found', 'getConfigRollout', config);
     await expect(201, 'publishConfiguration', '/api/v1/configs/app', tarOf({ a: '1' }));
@@ -353,6 +365,81 @@ describe('rollouts', { concurrency: 3 }, () => {
     await Promise.all([watch(), deliver().finally(() => { isJoining = false; })]);
     assert.deepEqual(targets, []);
     assert.ok(await has(host, image));
+  });
+
+  test('a list of nodes selects hosts by their names, which survive a replacement', async (t) => {
+    const [one, two, other] = await Promise.all(['pick1', 'pick2', 'pick'].map((name) => addHost(t, name, 'pick')));
+    const image = await hub.addImage('pick:1');
+    const path = '/api/v1/images/pick/stable/rollout';
+    const names = (rollout) => rollout.targets.map(({ name }) => name);
+    await images('promote', 'pick:1', 'stable');
+    for (const [json, status] of [[{ nodes: [] }, 400], [{ nodes: [1] }, 400], [{ nodes: ['pick1\npick'] }, 400],
+      [{ nodes: ['pick1'], where: {} }, 400], [{ nodes: ['pick1', 'typo'] }, 409], [{ nodes: Array(1001).fill('pick1') }, 409]])
+      assert.equal((await hub.call('PUT', path, { json })).status, status, JSON.stringify(json).slice(0, 50));
+    assert.equal((await hub.call('GET', path)).status, 404);
+
+    const { body } = await hub.call('PUT', `${path}?wait=40`, { json: { nodes: ['pick1', two.id.slice(0, 10), one.id] } });
+    assert.deepEqual([body.nodes, body.where, names(body), body.percent], [['pick1', 'pick2'], undefined, ['pick1', 'pick2'], 100]);
+    assert.deepEqual(await Promise.all([one, two, other].map((host) => has(host, image))), [true, true, false]);
+    assert.match(await hub.output(['images', 'rollout']), /^pick:stable\t1\tcompleted\t2\/2\tpick1, pick2$/m);
+
+    await hub.api('DELETE', `/cluster/members/${two.id}`);
+    await two.stop();
+    const { err } = await images('rollout', 'pick:stable', '--pause');
+    assert.match(err, /The rollout lists pick2, but no member has that name/);
+    await hub.api('PUT', '/images/pick/stable/rollout', { json: { ...await status('pick'), paused: false } });
+    const heir = await addHost(t, 'pick2', 'pick');
+    assert.deepEqual((await status('pick', '?wait=40')).warnings, []);
+    assert.ok(await has(heir, image));
+
+    await hub.fails(['images', 'rollout', 'pick:stable', '--on', 'typo'], code.failed, /No member .* "typo"/);
+    await hub.fails(['images', 'rollout', 'pick:stable', '--on', 'pick', '--all'], code.usage, /exclude each other/);
+    assert.match((await images('rollout', 'pick:stable', '--on', 'pick', '--wait')).err, /rolls out to pick \(1 now\)/);
+    await until('the former target releases its copy', async () => Object.keys(await tagsOf(one)).length === 0);
+    await hub.fails(['images', 'rollout', 'pick:stable', '--where', 'role=typo', '--wait'], code.failed, /keeps its previous targets/);
+    assert.deepEqual((await status('pick')).nodes, ['pick']);
+    await images('rollout', 'pick:stable', '--remove');
+  });
+
+  test('the progress falls neither in a pause nor when a preloaded version is promoted', async (t) => {
+    const [source] = await startCluster(t, 1);
+    const host = await admit(source, await startNode(t, { name: 'slow' }), '--consumer');
+    const path = '/images/bar/stable/rollout';
+    const patch = (json, query = '') => source.api('PATCH', path + query, { json });
+    const phases = ({ phase, targets }) => [phase, ...targets.map((it) => it.phase)];
+    await source.addImage('bar:1', 4 * MIB);
+    await host.api('PATCH', '/limits', { json: { download_bytes_per_s: 100_000 } });
+    assert.deepEqual(phases(await source.api('PUT', path, { json: { nodes: [host.id] } })), ['idle', 'waiting']);
+
+    await patch({ preload: '1' });
+    const running = await until('a part has arrived', async () => {
+      const rollout = await source.api('GET', path);
+      return rollout.percent > 0 && rollout;
+    });
+    assert.deepEqual([...phases(running), running.bytes_total], ['running', 'downloading', 4 * MIB]);
+    await patch({ paused: true });
+    await until('the download stops', async () => (await downloads(host)).length === 0);
+    // After its restart, the member knows only what the host reports now.
+    await source.stopAndRestart({ samePort: true });
+    const paused = await until('the member has the figure', async () => {
+      const { body } = await source.call('GET', `/api/v1${path}`);
+      return body.bytes_done >= running.bytes_done && body;
+    });
+    assert.deepEqual([...phases(paused), paused.percent < 100, paused.remaining_s], ['paused', 'waiting', true, null]);
+
+    await host.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
+    await patch({ paused: false }, '?wait=40');
+    host.freeze(true);
+    let moved;
+    try {
+      await source.api('PUT', '/images/bar/stable', { json: { version: '1' } });
+      moved = await source.api('GET', path);
+    } finally {
+      host.freeze(false);
+    }
+    assert.deepEqual([moved.summary, moved.percent, moved.counts.done, moved.outcome],
+      ['1 of 1 target has bar:1. 1 has not confirmed the move of the channel yet.', 100, 0, 'open']);
+    for await (const { data } of sseEvents((await fetch(source.url(`/api/v1${path}/events`))).body)) assert.equal(data.percent, 100);
   });
 
   test('changed labels apply without a restart, and survive one', async (t) => {
