@@ -347,6 +347,33 @@ paths:
                 endpoint_ticket: endpointadvvq...
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/node/status:
+    put:
+      operationId: putNodeStatus
+      security: [{token: ["docs:write"]}]
+      tags: [docs]
+      summary: Report the status of this host
+      description: |
+        Writes the key `ID/status` of the document `node-state`, where `ID` is the id of this node.
+        A consumer can do this too. The value has 1 to 8,192 bytes, which the node does not interpret.
+        Every member can read the key, and watch it with `/api/v1/docs/node-state/events`.
+        The removal of the node deletes the key.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        description: The bytes of the value. Any media type except that of a form (`multipart/form-data`).
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}, example: ready}
+      responses:
+        "200": {$ref: "#/components/responses/DocPut"}
+        "201": {$ref: "#/components/responses/DocPut"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/bootstrap:
     get:
       operationId: getBootstrap
@@ -476,6 +503,8 @@ paths:
         | `channel` | `{"news","name","channel","version","previous"}`; `news` is `moved` or `deleted`. `previous` is null for a new channel, and `version` for a deleted one |
         | `replicas` | `{"news","name","version","hash","wanted","online","short"}`; `news` is `too_few` when a shortage begins, `reached` when it ends, and otherwise `changed` |
         | `member` | `{"news","id","name"}`; `news` is `joined`, `left`, `removed`, `offline` or `online`. When this node joins or leaves, the event has its own id |
+        | `labels` | `{"news","id","name","labels"}` with `news` `changed`: all labels of a member, when they change or first become known |
+        | `drain` | `{"news","id","name"}`; `news` is `started` or `ended`. A drain also ends with the membership, which only `member` reports |
         | `service` | `{"news","name","node","node_name"}`; `news` is `added` or `removed` |
         | `config` | `{"news","name","revision","node","node_name"}`; `news` is `published` or `deleted`, or `applied` or `failed` for a follower. The event requires `blobs:read` |
         | `refusal` | `{"kind","name","reason","since"}`, and `version` or `channel`: this node ignores the object because of `trust.publishers`. At most 20 are reported in a minute |
@@ -483,7 +512,7 @@ paths:
         | `request_failed` | `{"news","request_id","operation","method","route","status","code","forwarded_by"}` with `news` `failed`; the log has the details under `request_id`. `code` is null if another node sent the error |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
 
-        Each member reports files, images, channels, replicas, members and services, whichever node made the change.
+        Each member reports files, images, channels, replicas, members, labels, drains and services, whichever node made the change.
         Beyond 200 events of one of these types in a second, or 50 failed requests in ten seconds, the
         node sends `{"news":"many","count"}` instead: read the lists again. `count` is null if the
         node has changed clusters.
@@ -6347,6 +6376,9 @@ paths:
         If the member's loss report has `losses`, or the member is still listing its files, the response
         is `409` with `cluster_not_drained`, and nothing changes. An unconfirmed report, such as that of
         an offline member, does not prevent the removal.
+
+        A repetition changes nothing, on any member. Its response is `404` with `cluster_not_found`, and
+        with `"removed": true` if the path has the complete id.
       parameters:
         - {name: force, in: query, description: "Remove the member even if the cluster loses content. With `drained`, this parameter is ignored.", schema: {type: boolean, default: false}}
         - {name: drained, in: query, description: "Remove the member only if its drain is `done` and its loss report is `safe`. Otherwise the response is `409` with `cluster_not_drained`.", schema: {type: boolean, default: false}}
@@ -6451,6 +6483,8 @@ paths:
         other members before it reports that nothing is at risk.
       parameters:
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/DrainWait"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: The state of the drain.
@@ -6459,8 +6493,11 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
               example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, configurations_at_risk: 0, configurations: [], safe: false, inventory: complete, loss_count: 1, loss_bytes: 1048576, losses: [{kind: image, name: "debian:12.4", size: 1048576, count: 1, state: copying, reason: other nodes can take it}], overlay_count: 0, overlays: [], items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: startDrain
@@ -6469,12 +6506,13 @@ paths:
       summary: Drain a member
       description: |
         Takes the member out of placement. Other nodes copy the images that exist only on that
-        member or would fall below their number of replicas. The request does not wait for the copies, and any
-        member accepts it.
+        member or would fall below their number of replicas. Any full member accepts the request,
+        and a repetition changes nothing. Without `wait`, the request does not wait for the copies.
       parameters:
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/DrainWait"}
       responses:
         "200":
           description: The state of the drain.
@@ -6487,6 +6525,7 @@ paths:
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: endDrain
@@ -7938,6 +7977,15 @@ components:
         `424` (`transfer_failed`), `409` (`transfer_cancelled`), or `504`
         (`wait_timeout`) if it has not ended. Each of these problems has the member `transfer`. The
         transfer continues after a timeout, and if the client disconnects.
+      schema: {type: number, minimum: 0, maximum: 600}
+    DrainWait:
+      name: wait
+      in: query
+      description: |
+        Respond with `200` only when the member can be removed: `state` is `done`, and `safe` is true.
+        After this many seconds, the status is `504` (`wait_timeout`). It is `409` (`cluster_not_drained`)
+        if the member is not draining, or if the drain has been blocked or the member offline for a few
+        seconds. Both problems have the report in `loss`, and the drain continues.
       schema: {type: number, minimum: 0, maximum: 600}
     ReplicaWait:
       name: wait
@@ -11680,8 +11728,9 @@ components:
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
         refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer, format: int64}, reason: {type: string}, attempt: {type: integer, format: int64}, counter: {type: integer, format: int64}}}
         delivery: {type: object, description: "With `refused`, from `getConfiguration`: the members `staged`, `release`, `refused`, `attempt`, `confirmed`, `instance`, `fallbacks`, `epoch` and `sequence` of `Configuration`."}
-        loss: {$ref: "#/components/schemas/Drain", description: "The loss report, for `cluster_not_drained`."}
         version: {type: string, description: "The version that the channel points at, for `channel_moved` and `no_previous_version`."}
+        loss: {$ref: "#/components/schemas/Drain", description: "The loss report, for `cluster_not_drained`, and for `wait_timeout` of a drain."}
+        removed: {type: boolean, description: "For `cluster_not_found` of a removal or a drain: the node with this id was a member, and has left or was removed."}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}

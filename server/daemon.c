@@ -148,11 +148,6 @@ static void publish_task_error(struct daemon *d, const struct diag_error *e)
                                                     .text = e->text});
 }
 
-static void on_images_changed(void *arg)
-{
-    long_polls_notify(arg, LONG_POLL_IMAGES);
-}
-
 static void on_configs_changed(void *arg)
 {
     long_polls_notify(arg, LONG_POLL_CONFIGS);
@@ -164,6 +159,13 @@ static void on_members_changed(void *arg)
 
     if (d->fleet_events != NULL)
         fleet_events_note_members(d->fleet_events);
+}
+
+/* The catalogue also records the drains. */
+static void on_images_changed(void *arg)
+{
+    long_polls_notify(arg, LONG_POLL_IMAGES);
+    on_members_changed(arg);
 }
 
 static void on_image_news(const struct image_news *news, void *arg)

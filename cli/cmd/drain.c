@@ -13,10 +13,7 @@
 #include "cli/util/table.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
-/* A drain counts as blocked only after this many polls in a row, because the nodes learn of each
- * other's replicas and free space with a delay. */
-#define BLOCKED_POLLS 5
-#define POLL_MS 500
+#define PROGRESS_WAIT "5" /* seconds between two lines of progress */
 #define STALLED_MS 120000 /* the longest wait without progress */
 #define UNCOPIED_CONFIGS "No other member has copied these configurations:"
 
@@ -193,6 +190,11 @@ static bool was_refused(const struct cli *c)
     return strcmp(c->problem, "cluster_not_drained") == 0;
 }
 
+static bool has_timed_out(const struct cli *c)
+{
+    return strcmp(c->problem, "wait_timeout") == 0;
+}
+
 /* Returns NULL for the only member, because no cluster remains that could lose an image. */
 static const json_t *find_leaver(const json_t *cluster, const char *id)
 {
@@ -347,19 +349,19 @@ static enum err ask_about_loss(struct cli *c, const char *id, const char *name,
     return ERR_CANCELLED;
 }
 
-/* As api_call(), but `*out` is also set after the problem cluster_not_drained, which has `loss` too. */
-static enum err send_departure(struct cli *c, struct path *p, json_t **out,
-                               struct errmsg *em)
+/* As api_call(), but `*out` is also set after the problems that have `loss`. */
+static enum err call_with_loss(struct cli *c, const char *method,
+                               struct path *p, json_t **out, struct errmsg *em)
 {
     struct http_request rq = {
-        .method = "DELETE", .path = path_text(p), .stall_s = API_STALL_S};
+        .method = method, .path = path_text(p), .stall_s = API_STALL_S};
     struct http_reply reply = {0};
     enum err e = http_send(c->http, &rq, &reply, em);
 
     *c->problem = '\0';
     if (e == ERR_OK)
         e = api_check_reply(c, &reply, em);
-    if (e == ERR_OK || was_refused(c)) {
+    if (e == ERR_OK || was_refused(c) || has_timed_out(c)) {
         enum err parsed = api_parse(&reply, out, em);
 
         e = parsed != ERR_OK ? parsed : e;
@@ -401,7 +403,7 @@ enum err drain_depart(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     path_query(p, "force", opts_has(o, "yes") || accepted > 0 ? "true" : NULL);
-    e = send_departure(c, p, out, em);
+    e = call_with_loss(c, "DELETE", p, out, em);
     loss = json_object_get(*out, "loss");
     if (was_refused(c)) {
         (void)print_loss(loss, name);
@@ -600,21 +602,41 @@ static uint64_t sum_progress(const json_t *drain)
            api_u64(drain, "loss_count", 0) + api_u64(drain, "remaining", 0);
 }
 
-/* Poll until the drain is done, blocked, undone or stalled. `*drain` is the latest response. */
-static enum err poll_drain(struct cli *c, const char *name, const char *id,
-                           json_t **drain, struct errmsg *em)
+/* One wait of the node, which replaces `*drain`. `*has_ended` is false if the wait has timed out. */
+static enum err wait_once(struct cli *c, const char *id, json_t **drain,
+                          bool *has_ended, struct errmsg *em)
+{
+    json_auto_t *response = NULL;
+    path_auto_t p = {0};
+    json_t *latest;
+    enum err e;
+
+    path_start(&p, CLUSTER_PATH "/members/");
+    path_segment(&p, id);
+    path_fixed(&p, "/drain");
+    path_query(&p, "wait", PROGRESS_WAIT);
+    e = call_with_loss(c, "GET", &p, &response, em);
+    latest = e == ERR_OK ? response : json_object_get(response, "loss");
+    if (latest == NULL)
+        return e;
+    json_decref(*drain);
+    *drain = json_incref(latest);
+    *has_ended = !has_timed_out(c) || !is_running(latest);
+    return ERR_OK;
+}
+
+/* Show the progress until the drain is done, blocked, undone or stalled. `*drain` is the latest report. */
+static enum err follow_drain(struct cli *c, const char *name, const char *id,
+                             json_t **drain, struct errmsg *em)
 {
     char shown[128] = "", remaining[128];
     uint64_t progress_ms = clock_mono_ms();
-    struct watch w = {
-        .c = c, .limit = WATCH_FIRST_ERROR, .interval_ms = POLL_MS};
-    unsigned blocked = 0;
+    struct watch w = {.c = c, .limit = WATCH_FIRST_ERROR};
+    bool has_ended = !is_running(*drain);
     enum err e = ERR_OK;
 
-    while (is_running(*drain) && blocked < BLOCKED_POLLS &&
-           clock_mono_ms() - progress_ms < STALLED_MS) {
+    while (!has_ended && clock_mono_ms() - progress_ms < STALLED_MS) {
         uint64_t progress = sum_progress(*drain);
-        json_t *latest = NULL;
 
         describe_remaining(*drain, remaining, sizeof remaining);
         if (strcmp(remaining, shown) != 0)
@@ -622,15 +644,9 @@ static enum err poll_drain(struct cli *c, const char *name, const char *id,
         memcpy(shown, remaining, sizeof shown);
         if (!watch_next(&w, &e, em))
             break;
-        e = call_drain(c, "GET", id, &latest, em);
-        if (e != ERR_OK) {
-            progress_ms = clock_mono_ms(); /* an outage has its own limit */
-            continue;
-        }
-        json_decref(*drain);
-        *drain = latest;
-        blocked = has_state(*drain, "blocked") ? blocked + 1 : 0;
-        if (sum_progress(*drain) != progress)
+        e = wait_once(c, id, drain, &has_ended, em);
+        /* An outage has its own limit. */
+        if (e != ERR_OK || sum_progress(*drain) != progress)
             progress_ms = clock_mono_ms();
     }
     if (e == ERR_CANCELLED)
@@ -702,7 +718,7 @@ static enum err explain_unconfirmed(const char *name, const json_t *drain,
 static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
                                json_t **drain, struct errmsg *em)
 {
-    enum err e = poll_drain(c, name, id, drain, em);
+    enum err e = follow_drain(c, name, id, drain, em);
 
     if (e != ERR_OK)
         return e;

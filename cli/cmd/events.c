@@ -180,6 +180,22 @@ static void put_member(const json_t *data)
     put_field("  ", data, "news");
 }
 
+static void put_labels(const json_t *data)
+{
+    const char *key, *before = "  ";
+    const json_t *value;
+
+    put_member(data);
+    json_object_foreach(json_object_get(data, "labels"), key, value)
+    {
+        fputs(before, stdout);
+        term_put(stdout, key);
+        putchar('=');
+        term_put(stdout, json_is_string(value) ? json_string_value(value) : "");
+        before = ", ";
+    }
+}
+
 static void put_service(const json_t *data)
 {
     put_field("", data, "name");
@@ -271,6 +287,8 @@ events_formatter_fn *events_find_formatter(const char *type)
         [EVENT_CHANNEL] = put_channel,
         [EVENT_REPLICAS] = put_replicas,
         [EVENT_MEMBER] = put_member,
+        [EVENT_LABELS] = put_labels,
+        [EVENT_DRAIN] = put_member,
         [EVENT_SERVICE] = put_service,
         [EVENT_CONFIG] = put_release,
         [EVENT_ROLLOUT] = put_release,

@@ -24,7 +24,9 @@
     X(REFUSAL, "refusal")                                                      \
     X(REQUEST_FAILED, "request_failed")                                        \
     X(ROLLOUT, "rollout")                                                      \
-    X(FILE, "file")
+    X(FILE, "file")                                                            \
+    X(LABELS, "labels")                                                        \
+    X(DRAIN, "drain")
 
 enum event_type {
 #define EVENT_ENUM(name, text) EVENT_##name,

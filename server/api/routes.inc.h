@@ -34,6 +34,8 @@ ROUTE("GET", "/prometheus/metrics/{id}", "getMemberMetrics", "", BODY_NONE,
       .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
 
 ROUTE("GET", V1 "/node", "getNode", "", BODY_NONE, SCOPE_NODE_READ, handle_node)
+ROUTE("PUT", V1 "/node/status", "putNodeStatus", "", BODY_UPLOAD,
+      SCOPE_DOCS_WRITE, handle_node_status_put, .forwarded = WRITE_ALLOWED)
 ROUTE("GET", V1 "/bootstrap", "getBootstrap", "", BODY_NONE, SCOPE_NONE,
       handle_bootstrap)
 ROUTE("POST", V1 "/p2p/start", "startP2p", "", BODY_NONE, SCOPE_NODE_WRITE,
@@ -558,11 +560,11 @@ ROUTE("POST", V1 "/cluster/members/{id}/labels", "changeMemberLabels", "",
       BODY_JSON, SCOPE_ADMIN, handle_member_labels,
       .consumer_cannot = "change labels",
       .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
-ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,
+ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "wait", BODY_NONE,
       SCOPE_IMAGES_READ, handle_drain_get, .shows_fleet = true,
       .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
-ROUTE_IF("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,
-         SCOPE_ADMIN, handle_drain_put,
+ROUTE_IF("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "wait",
+         BODY_NONE, SCOPE_ADMIN, handle_drain_put,
          .consumer_cannot = "drain or demote members",
          .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
 ROUTE_IF("DELETE", V1 "/cluster/members/{id}/drain", "endDrain", "", BODY_NONE,

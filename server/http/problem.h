@@ -365,7 +365,7 @@
     X(WAIT_TIMEOUT, "wait_timeout", 504, true,                                 \
       "The work did not finish within the wait time",                          \
       "The work continues. To wait longer, send GET with ?wait= for the "      \
-      "transfer, the placement or the rollout.")                               \
+      "transfer, the placement, the rollout or the drain.")                    \
     X(PEER_NOT_CONNECTED, "peer_not_connected", 409, true,                     \
       "The peer is not connected",                                             \
       "GET /api/v1/peers/{id} shows the reason. To connect to the peer, "      \

@@ -295,7 +295,7 @@ static const char *const image_node_keys[] = {"node/@/",        "drain/@/",
 #define REPORT_MAX 8192 /* bytes */
 #define NOTE_MAX 256    /* bytes; a node has one such entry for each version */
 static const struct docs_consumer_key state_consumer_keys[] = {
-    {"@/state", REPORT_MAX}, {0}};
+    {"@/state", REPORT_MAX}, {"@" NODE_STATUS_SUFFIX, NODE_STATUS_MAX}, {0}};
 static const struct docs_consumer_key image_consumer_keys[] = {
     {"node/@/", REPORT_MAX},
     {"progress/@/", REPORT_MAX},

@@ -45,6 +45,10 @@ struct timer;
 #define NODE_DOC_CONFIG "cluster-config"
 #define NODE_DOC_IMAGES "image-catalogue" /* p2p/images/images.h */
 
+/* A program on the host writes the key ID/status in node-state. The node does not interpret it. */
+#define NODE_STATUS_SUFFIX "/status"
+#define NODE_STATUS_MAX 8192 /* bytes */
+
 /* Turns the loop. Statuses of the store and of the files with keys. */
 ERR_RESULT enum err node_docs_open(struct node *n, struct errmsg *em);
 /* The endpoint must be closed. */

@@ -109,6 +109,9 @@ static bool read_entry(const struct evil_member *m, struct live_msg *out)
     if (signer == &m->new_author && strcmp(author, "new") != 0)
         require(node_id_parse(author, &out->entry.author, NULL) == ERR_OK,
                 "parse an author");
+    /* A larger value is only announced. */
+    if (out->content.len > LIVE_CONTENT_MAX)
+        out->content = (struct slice){0};
     return true;
 }
 

@@ -46,7 +46,8 @@ struct cluster_job {
     /* The result of invite, or the input of join: a code that may be part of a command. */
     char code[2 * JOIN_CODE_SIZE];
     struct invitation_terms terms;
-    struct addr listen;      /* input of invite */
+    struct addr listen; /* input of invite */
+    bool is_removal;
     bool keeps_invitations;  /* input of remove */
     bool needs_drain;        /* input of remove */
     bool is_forced;          /* input of remove, leave and demote */
@@ -60,7 +61,8 @@ struct cluster_job {
     loss_check_fn *forbids;   /* decides whether `loss` forbids the change */
     job_fn *depart;           /* runs unless it does */
     bool is_undrained;        /* refused because of `loss` */
-    bool needs_permanent;     /* refused, because this node is ephemeral */
+    bool was_removed;     /* the member, before this request could remove it */
+    bool needs_permanent; /* refused, because this node is ephemeral */
     bool
         needs_this_node; /* the long-lived invitation leads to no other member */
     char member_name[NODE_NAME_MAX + 1];
@@ -198,6 +200,16 @@ static void join_run(void *arg)
         cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
 }
 
+/* Another request may have removed the member, even while this one waited. If so, fail the job. */
+static bool finish_if_removed(struct cluster_job *job)
+{
+    if (!job->is_removal || !is_former_member(job->job.node, &job->id))
+        return false;
+    job->was_removed = true;
+    job_finish(&job->job, ERR_NOT_FOUND);
+    return true;
+}
+
 static void on_loss_report(enum err e, struct loss_report *report, void *arg)
 {
     struct cluster_job *job = arg;
@@ -208,6 +220,8 @@ static void on_loss_report(enum err e, struct loss_report *report, void *arg)
         return;
     }
     job->loss = report;
+    if (finish_if_removed(job))
+        return;
     job->is_undrained =
         e == ERR_OK && job->forbids != NULL && job->forbids(report);
     if (e != ERR_OK || job->is_undrained)
@@ -392,6 +406,8 @@ static void remove_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
 
+    if (finish_if_removed(job))
+        return;
     job->documents = list_documents(job->job.node, &job->id);
     e = list_usable_codes(job);
     if (e == ERR_OK)
@@ -416,6 +432,9 @@ static void remove_run(void *arg)
 
     snprintf(job->member_name, sizeof job->member_name, "%s",
              hosts_name(job->job.daemon->hosts, &job->id));
+    job->is_removal = true;
+    if (finish_if_removed(job))
+        return;
     if (node_id_equal(&job->id, &job->job.node->key.id) ||
         require_permanent(job, "remove other members"))
         check_loss(job, loss_is_known, begin_removal);
@@ -895,22 +914,6 @@ static json_t *json_loss(const struct call *c)
     return job->loss != NULL ? json_loss_report(c, job->loss) : json_null();
 }
 
-static const char *explain_undrained(const struct loss_report *r)
-{
-    if (!r->is_draining)
-        return "it is not draining";
-    if (r->losses.total > 0 || r->remaining > 0)
-        return "its drain has not finished";
-    if (r->is_stale)
-        return "this node has no leader or has not caught up, so it cannot "
-               "confirm that nothing is lost";
-    if (r->inventory == INVENTORY_UNSUPPORTED)
-        return "it does not list its files";
-    return r->inventory == INVENTORY_OFFLINE
-               ? "it is offline, so its files cannot be checked"
-               : "it has not listed its files yet";
-}
-
 /* Respond to a failed departure. `outcome` is a phrase such as "was not removed". */
 static void refuse_departure(struct call *c, const char *name,
                              const char *outcome)
@@ -1069,6 +1072,8 @@ static void remove_answered(struct call *c)
                              json_list(job->ended, job->ended_len, json_code),
                              "documents", job->documents, "loss",
                              json_loss(c)));
+    else if (job->was_removed)
+        reply_former_member(c);
     else
         refuse_departure(c, job->member_name, "was not removed");
 }

@@ -2,10 +2,13 @@
 #include "server/api/cluster/drain.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "base/loop.h"
 #include "images/copies.h"
 #include "server/api/auth/login.h"
 #include "server/api/files/holds.h"
+#include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/fleet/holds/loss.h"
@@ -14,17 +17,30 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
+/* The nodes learn of each other's replicas and free space with a delay, so a wait gives up only on a
+ * drain that has been stuck for this long. */
+#define STUCK_MS 2500
+
 /* In the job, the parameters are above the dashed line and the results below it. */
 
 struct drain_job {
     struct http_job job;
     struct node_id node;
-    bool is_change, is_start;
+    bool is_change, is_start, waits;
+    struct long_poll poll;
+    struct drain_probe *probe; /* while the wait makes a report */
+    uint64_t stuck_since_ms;   /* on the loop's clock; 0: it is not stuck */
     /* ---- */
     char name[NODE_NAME_MAX +
               1]; /* for the audit log, which outlasts the member */
-    bool is_refused;
+    bool is_refused, was_removed;
+    bool is_settled; /* `report` is a result that ends a wait */
     struct loss_report *report;
+};
+
+/* A report that a wait has requested, and that may outlast the job. */
+struct drain_probe {
+    struct drain_job *job; /* NULL: the wait has ended */
 };
 
 /* ---- the report ---------------------------------------------------------*/
@@ -148,17 +164,136 @@ json_t *json_loss_report(const struct call *c, const struct loss_report *r)
             json_u64(r->overlays_total), "overlays", json_overlays(c, r)));
 }
 
+const char *explain_undrained(const struct loss_report *r)
+{
+    if (!r->is_draining)
+        return "it is not draining";
+    if (loss_is_blocked(r))
+        return "its drain is blocked";
+    if (r->losses.total > 0 || r->remaining > 0)
+        return "its drain has not finished";
+    if (r->is_stale)
+        return "this node has no leader or has not caught up, so it cannot "
+               "confirm that nothing is lost";
+    if (r->inventory == INVENTORY_UNSUPPORTED)
+        return "it does not list its files";
+    return r->inventory == INVENTORY_OFFLINE
+               ? "it is offline, so its files cannot be checked"
+               : "it has not listed its files yet";
+}
+
+/* ---- the member, on the loop --------------------------------------------*/
+
+/* Without a member list, the nodes of the catalogue count as members too, because a node that is
+ * offline cannot prove that it knows the secret. */
+static bool is_known(const struct drain_job *d, const struct node_id *id)
+{
+    struct survey *s = copies_survey(d->job.daemon->fleet->copies);
+
+    survey_nodes(s);
+    return node_is_member(d->job.node, id) ||
+           (d->job.node->cluster.now == NULL &&
+            roster_find(&s->roster, id) != ROSTER_NONE);
+}
+
+/* Are both nodes members? If not, the job notes the refusal. */
+static bool check_membership(struct drain_job *d)
+{
+    const struct node *n = d->job.node;
+
+    d->is_refused = !node_has_cluster(n) || !is_known(d, &d->node) ||
+                    !node_is_member(n, &n->key.id);
+    d->was_removed = is_former_member(n, &d->node);
+    return !d->is_refused;
+}
+
+bool is_former_member(const struct node *n, const struct node_id *id)
+{
+    return n->cluster.now != NULL &&
+           members_was_removed(n->cluster.now->members, id);
+}
+
+/* ---- the wait, on the loop ----------------------------------------------*/
+
+/* Does the drain need an operator? A stale report does not, because an election ends by itself. */
+static bool is_stuck(const struct loss_report *r)
+{
+    return loss_is_blocked(r) || (loss_is_finished(r) && !r->is_stale);
+}
+
+static void take_report(struct drain_job *d, struct loss_report *r)
+{
+    uint64_t now = loop_now_ms(d->job.node->loop);
+
+    loss_report_free(d->report);
+    d->report = r;
+    if (!is_stuck(r))
+        d->stuck_since_ms = 0;
+    else if (d->stuck_since_ms == 0)
+        d->stuck_since_ms = now;
+    d->is_settled = !r->is_draining || loss_is_drained(r) ||
+                    (is_stuck(r) && now - d->stuck_since_ms >= STUCK_MS);
+}
+
+/* After an error, the next tick tries again. */
+static void on_probed(enum err e, struct loss_report *report, void *arg)
+{
+    struct drain_probe *probe = arg;
+    struct drain_job *d = probe->job;
+
+    free(probe);
+    if (d == NULL) {
+        loss_report_free(report);
+        return;
+    }
+    d->probe = NULL;
+    if (e == ERR_OK)
+        take_report(d, report);
+    if (!check_membership(d) || d->is_settled)
+        long_poll_end_soon(&d->poll);
+}
+
+/* No event announces the end of a drain, which depends on the member's own inventory. Each tick of the
+ * long polls therefore requests a report, and on_probed() ends the wait. */
+static bool probe_drain(struct long_poll *p)
+{
+    struct drain_job *d = LIST_ENTRY(p, struct drain_job, poll);
+
+    if (d->probe != NULL || (d->probe = malloc(sizeof *d->probe)) == NULL)
+        return false;
+    d->probe->job = d;
+    loss_report(d->job.daemon->fleet->holds, &d->node, LOSS_CONFIRM, on_probed,
+                d->probe);
+    return false;
+}
+
+static void abandon_probe(struct long_poll *p)
+{
+    struct drain_job *d = LIST_ENTRY(p, struct drain_job, poll);
+
+    if (d->probe != NULL)
+        d->probe->job = NULL;
+}
+
 /* ---- the request, on the loop -------------------------------------------*/
 
 static void on_report(enum err e, struct loss_report *report, void *arg)
 {
     struct drain_job *d = arg;
 
-    if (job_is_open(&d->job))
-        d->report = report;
-    else
+    if (e != ERR_OK || !job_is_open(&d->job)) {
         loss_report_free(report);
-    job_finish(&d->job, e);
+        job_finish(&d->job, e);
+        return;
+    }
+    take_report(d, report);
+    if (check_membership(d) && d->waits && !d->is_settled) {
+        d->poll.is_ready = probe_drain;
+        d->poll.detach = abandon_probe;
+        (void)long_poll_start(&d->poll, &d->job);
+    } else {
+        job_finish(&d->job, ERR_OK);
+    }
 }
 
 static void read_drain(enum err e, void *arg)
@@ -176,26 +311,6 @@ static void read_drain(enum err e, void *arg)
                 d);
 }
 
-/* Without a member list, the nodes of the catalogue count as members too, because a node that is
- * offline cannot prove that it knows the secret. */
-static bool is_known(const struct drain_job *d, const struct node_id *id)
-{
-    struct survey *s = copies_survey(d->job.daemon->fleet->copies);
-
-    survey_nodes(s);
-    return node_is_member(d->job.node, id) ||
-           (d->job.node->cluster.now == NULL &&
-            roster_find(&s->roster, id) != ROSTER_NONE);
-}
-
-static bool is_in_own_cluster(const struct drain_job *d)
-{
-    const struct node *n = d->job.node;
-
-    return node_has_cluster(n) && is_known(d, &d->node) &&
-           node_is_member(n, &n->key.id);
-}
-
 /* The ETag omits the progress. */
 static const char *drain_etag(bool is_draining)
 {
@@ -205,11 +320,16 @@ static const char *drain_etag(bool is_draining)
 static void change_drain(struct drain_job *d)
 {
     struct survey *s = copies_survey(d->job.daemon->fleet->copies);
+    bool is_draining = survey_is_draining(s, &d->node);
 
-    if (job_check(&d->job, drain_etag(survey_is_draining(s, &d->node))))
-        drain_set(s, &d->node, d->is_start, read_drain, d);
-    else
+    if (!job_check(&d->job, drain_etag(is_draining)))
         job_finish(&d->job, ERR_MISMATCH);
+    else if (d->is_start && is_draining)
+        read_drain(
+            ERR_OK,
+            d); /* a newer entry would override an end that is on its way */
+    else
+        drain_set(s, &d->node, d->is_start, read_drain, d);
 }
 
 static void on_synced(enum err e, void *arg)
@@ -218,8 +338,7 @@ static void on_synced(enum err e, void *arg)
 
     if (job_finish_early(&d->job, e))
         return;
-    d->is_refused = !is_in_own_cluster(d);
-    if (d->is_refused)
+    if (!check_membership(d))
         job_finish(&d->job, ERR_REFUSED);
     else if (d->is_change)
         change_drain(d);
@@ -248,18 +367,37 @@ static void release_drain(void *arg)
 
 /* ---- http ---------------------------------------------------------------*/
 
+void reply_former_member(struct call *c)
+{
+    reply_problem_with(c, PROBLEM_CLUSTER_NOT_FOUND,
+                       json_pack("{s:b}", "removed", true),
+                       "The node is no longer a member of the cluster.");
+}
+
+static void reply_undrained(struct call *c, const struct drain_job *d)
+{
+    reply_problem_with(
+        c, d->is_settled ? PROBLEM_CLUSTER_NOT_DRAINED : long_poll_problem(c),
+        json_pack("{s:o}", "loss", json_loss_report(c, d->report)),
+        "%s is not drained: %s.", d->name, explain_undrained(d->report));
+}
+
 static void reply_drain(struct call *c)
 {
     const struct drain_job *d = c->job;
 
     call_name_object(c, d->name);
-    if (d->job.err == ERR_REFUSED && d->is_refused) {
+    if (d->was_removed) {
+        reply_former_member(c);
+    } else if (d->is_refused) {
         reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND,
                       "The node is not a member of this node's cluster.");
     } else if (d->job.err != ERR_OK) {
         reply_err(c, d->job.err, SUBJECT_NODE, &d->job.em);
     } else if (d->is_change && !d->is_start) {
         reply_no_content(c);
+    } else if (d->waits && !loss_is_drained(d->report)) {
+        reply_undrained(c, d);
     } else {
         reply_json(c, 200, json_loss_report(c, d->report));
         reply_etag(c, drain_etag(d->report->is_draining), ETAG_PARTIAL);
@@ -275,6 +413,9 @@ static void start_job(struct call *c, bool is_change, bool is_start)
         return;
     d->is_change = is_change;
     d->is_start = is_start;
+    d->waits = long_poll_is_requested(c);
+    if (d->waits && !long_poll_prepare(&d->poll, c))
+        return;
     if (node_id_parse(c->args[0], &d->node, NULL) == ERR_OK)
         call_run_any(c, reply_drain);
     else

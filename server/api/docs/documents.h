@@ -86,7 +86,7 @@ bool read_author(struct call *c, bool *has, struct node_id *out);
 void entry_etag(const struct doc_etag *v, char out[static ENTRY_ETAG_SIZE]);
 
 /* The refused action, for reply_consumer(). */
-#define DOC_CONSUMER_ACTION "write shared documents"
+#define DOC_CONSUMER_ACTION "write shared documents, apart from its own status"
 
 /* Reply with the error of an entry job. The subject is the document if `ref` is
  * unknown, and `s` otherwise. */
@@ -102,6 +102,8 @@ struct doc_write_job {
     struct store_add *add;    /* owned; the value of the only write, or NULL */
     struct doc_write *writes; /* owned; with len 0, only check access */
     size_t len;
+    bool
+        is_large; /* with len 0: the check is for a value above STORE_INLINE_MAX */
     uint8_t *bytes; /* owned; what the writes point into */
     /* ---- */
     bool is_settled; /* each write has a result, regardless of `err` */

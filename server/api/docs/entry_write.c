@@ -1,4 +1,4 @@
-/* PUT and DELETE of one value.
+/* PUT and DELETE of one value, and PUT /node/status, which is a short name of one key.
  *
  *     handle_doc_put (headers) -> take ... -> end -> answered
  *
@@ -24,6 +24,8 @@
 
 #define ANSWER_MAX 16384 /* fits a fully escaped 1024-byte key */
 
+#define STATUS_KEY_SIZE (NODE_ID_HEX_SIZE + sizeof NODE_STATUS_SUFFIX)
+
 struct put {
     struct buf key;
     bool has_author;
@@ -32,6 +34,16 @@ struct put {
     struct store_add *add;  /* NULL while the value is small and in c->body */
     uint64_t size;
 };
+
+static struct slice format_status_key(const struct node *n,
+                                      char out[static STATUS_KEY_SIZE])
+{
+    char id[NODE_ID_HEX_SIZE];
+
+    node_id_hex(&n->key.id, id);
+    snprintf(out, STATUS_KEY_SIZE, "%s" NODE_STATUS_SUFFIX, id);
+    return slice_of_string(out);
+}
 
 /* ---- on the loop --------------------------------------------------------*/
 
@@ -44,15 +56,48 @@ static void written(enum err e, void *arg)
     job_finish(&w->job, e);
 }
 
-static enum err may_write(const struct doc_write_job *w, const struct doc *doc)
+/* In node-state, a client writes only the status of this node. A full member can delete other keys. */
+static enum err check_status_writes(struct doc_write_job *w,
+                                    const struct doc *doc)
+{
+    char text[STATUS_KEY_SIZE];
+    struct slice key = format_status_key(w->job.node, text);
+    bool is_large = w->is_large;
+
+    for (size_t i = 0; i < w->len; i++) {
+        const struct doc_write *it = &w->writes[i];
+
+        if (slice_compare(it->key, key) != 0 &&
+            (it->content != DOC_NOTHING || doc_is_limited(doc))) {
+            err_set(&w->job.em,
+                    "In " NODE_DOC_STATE
+                    ", this node can write only the key %s.",
+                    text);
+            return ERR_ACCESS;
+        }
+        is_large |= it->content == DOC_HELD || it->bytes.len > NODE_STATUS_MAX;
+    }
+    if (!is_large)
+        return ERR_OK;
+    err_set(&w->job.em, "The status of a node can have at most %d bytes.",
+            NODE_STATUS_MAX);
+    return ERR_TOO_LARGE;
+}
+
+static enum err may_write(struct doc_write_job *w, const struct doc *doc)
 {
     struct doc_info info;
+    enum err e;
 
     if (doc == NULL)
         return ERR_NOT_FOUND;
     doc_get_info(doc, &info);
-    if (!info.may_write)
-        return ERR_ACCESS;
+    if (doc == docs_shared(w->job.node->docs, NODE_DOC_STATE))
+        e = check_status_writes(w, doc);
+    else
+        e = info.may_write ? ERR_OK : ERR_ACCESS;
+    if (e != ERR_OK)
+        return e;
     return w->has_author && !docs_has_author(w->job.node->docs, &w->author)
                ? ERR_NOT_FOUND
                : ERR_OK;
@@ -385,14 +430,24 @@ static void put_free(void *state)
 }
 
 /* Create the state of the request. NULL: an error was replied. */
-static struct put *open_put(struct call *c)
+static struct put *new_put(struct call *c)
 {
     struct put *p = call_state(c, sizeof *p, put_free);
 
+    if (p != NULL) {
+        buf_init(&p->key, URI_MAX);
+        buf_init(&c->body, STORE_INLINE_MAX);
+    }
+    return p;
+}
+
+/* The same, with the key and the options of the request. */
+static struct put *open_put(struct call *c)
+{
+    struct put *p = new_put(c);
+
     if (p == NULL)
         return NULL;
-    buf_init(&p->key, URI_MAX);
-    buf_init(&c->body, STORE_INLINE_MAX);
     return read_doc_key(c, &p->key) &&
                    read_author(c, &p->has_author, &p->author) &&
                    read_flag(c, "prefix", &p->write.may_remove)
@@ -429,8 +484,12 @@ static size_t take(struct call *c, const char *bytes, size_t len)
     if (!upload_fits(c, p->size + len))
         return len;
     if (p->add == NULL && p->size + len > STORE_INLINE_MAX) {
-        if (make_job(c, p) != NULL)
+        struct doc_write_job *job = make_job(c, p);
+
+        if (job != NULL) {
+            job->is_large = true;
             call_run_any(c, may_answered);
+        }
         return 0;
     }
     p->size += len;
@@ -457,6 +516,19 @@ void handle_doc_put(struct call *c)
     c->end = end;
     if (upload_is_welcome(c))
         (void)open_put(c);
+}
+
+void handle_node_status_put(struct call *c)
+{
+    char text[STATUS_KEY_SIZE];
+    struct slice key = format_status_key(c->daemon->node, text);
+    struct put *p = upload_is_welcome(c) ? new_put(c) : NULL;
+
+    c->args[0] = NODE_DOC_STATE;
+    c->take = take;
+    c->end = end;
+    if (p != NULL && buf_add(&p->key, key.ptr, key.len) != ERR_OK)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
 }
 
 void handle_doc_delete_value(struct call *c)

@@ -67,6 +67,8 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
     case EVENT_CONFIG:
     case EVENT_ROLLOUT:
     case EVENT_MEMBER:
+    case EVENT_LABELS:
+    case EVENT_DRAIN:
     case EVENT_SERVICE:
     case EVENT_REFUSAL:
     case EVENT_REQUEST_FAILED:

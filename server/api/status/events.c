@@ -325,6 +325,8 @@ static enum acl_kind kind_of(const struct event_facts *facts)
                    ? ACL_IMAGE
                    : ACL_BLOB;
     case EVENT_MEMBER:
+    case EVENT_LABELS:
+    case EVENT_DRAIN:
     case EVENT_SERVICE:
     case EVENT_REQUEST_FAILED:
     case EVENT_PEER:
@@ -487,7 +489,8 @@ static void request_view(struct events *ev, const struct event_sink *sink)
 {
     const unsigned of_reports = 1u << EVENT_CONFIG | 1u << EVENT_ROLLOUT;
     const unsigned of_view = of_reports | 1u << EVENT_MEMBER |
-                             1u << EVENT_SERVICE | 1u << EVENT_REPLICAS;
+                             1u << EVENT_LABELS | 1u << EVENT_SERVICE |
+                             1u << EVENT_REPLICAS;
     struct daemon *d = ev->daemon;
 
     if (listens_to(sink, of_view) ||

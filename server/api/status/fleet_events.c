@@ -4,6 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "images/copies.h"
+#include "images/labels.h"
+#include "images/survey.h"
 #include "peers/membership/members.h"
 #include "server/api/configs/configs.h"
 #include "server/api/files/file_item.h"
@@ -13,6 +16,7 @@
 #include "server/files/files.h"
 #include "server/fleet/configurations/replicas.h"
 #include "server/fleet/hosts/hosts.h"
+#include "server/fleet/modules.h"
 #include "server/fleet/rollout/rollouts.h"
 #include "server/http/json.h"
 
@@ -31,13 +35,15 @@ struct rate_limit {
 /* The last reported state of a member. */
 struct known_member {
     char name[NODE_NAME_MAX + 1];
-    bool is_online;
+    bool is_online, is_draining;
+    char *labels; /* as in images/labels.h; NULL: none */
 };
 
 struct fleet_events {
     struct daemon *daemon;
     struct rate_limit limits[EVENT_TYPE_COUNT];
-    struct map members;  /* node id -> struct known_member; without this node */
+    struct map members; /* node id -> struct known_member; without this node */
+    struct known_member self; /* only its drain and labels */
     bool is_member;      /* this node was on a member list at the last check */
     struct hash cluster; /* of the secret at the last check */
     struct defer check;
@@ -196,14 +202,73 @@ void fleet_events_note_rollout(struct fleet_events *f,
 
 /* ---- members ------------------------------------------------------------*/
 
+static json_t *json_member_news(const char *news, const struct node_id *id,
+                                const char *name)
+{
+    return json_pack("{s:s, s:o, s:o}", "news", news, "id", json_node_id(id),
+                     "name", json_text(name));
+}
+
 static void publish_member(struct fleet_events *f, const char *news,
                            const struct node_id *id, const char *name)
 {
     if (admit(f, EVENT_MEMBER))
         events_publish_json(f->daemon->events, EVENT_MEMBER,
-                            json_pack("{s:s, s:o, s:o}", "news", news, "id",
-                                      json_node_id(id), "name",
-                                      json_text(name)));
+                            json_member_news(news, id, name));
+}
+
+static void check_drain(struct fleet_events *f, const struct node_id *id,
+                        struct known_member *known)
+{
+    struct daemon *d = f->daemon;
+
+    /* The fleet opens after this module, and closes before it. */
+    if (d->fleet->copies == NULL ||
+        known->is_draining ==
+            survey_is_draining(copies_survey(d->fleet->copies), id))
+        return;
+    known->is_draining = !known->is_draining;
+    if (admit(f, EVENT_DRAIN))
+        events_publish_json(
+            d->events, EVENT_DRAIN,
+            json_member_news(known->is_draining ? "started" : "ended", id,
+                             hosts_name(d->hosts, id)));
+}
+
+/* The order of the labels can change when the member applies an administrator's change. */
+static bool are_labels_equal(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0 || (labels_have(a, b) && labels_have(b, a));
+}
+
+/* If memory runs out, the next check reports the change. */
+static void check_labels(struct fleet_events *f, const struct node_id *id,
+                         struct known_member *known)
+{
+    struct host h = hosts_get(f->daemon->hosts, id);
+    struct buf labels;
+    char *copy = NULL;
+
+    buf_init(&labels, SIZE_MAX);
+    if (host_labels(&h, &labels) == ERR_OK &&
+        !are_labels_equal((const char *)labels.ptr,
+                          known->labels != NULL ? known->labels : ""))
+        copy = strdup((const char *)labels.ptr);
+    buf_clear(&labels);
+    if (copy == NULL)
+        return;
+    free(known->labels);
+    known->labels = copy;
+    if (admit(f, EVENT_LABELS))
+        events_publish_json(f->daemon->events, EVENT_LABELS,
+                            json_put(json_member_news("changed", id, h.name),
+                                     "labels", labels_to_json(copy)));
+}
+
+static void free_member(struct known_member *known)
+{
+    free(known->labels);
+    free(known);
 }
 
 static const char *departure_of(const struct node *n, const struct node_id *id)
@@ -222,7 +287,7 @@ static void forget_members(struct fleet_events *f)
     void *known;
 
     for (size_t it = 0; (known = map_next(&f->members, &it, NULL)) != NULL;)
-        free(known);
+        free_member(known);
     map_clear(&f->members);
 }
 
@@ -246,11 +311,13 @@ static void check_member(struct fleet_events *f, const struct node_id *id,
         snprintf(known->name, sizeof known->name, "%s", name);
     if (is_new && has_joined)
         publish_member(f, "joined", id, known->name);
+    check_drain(f, id, known);
     /* Such a consumer is presumed online. If it is not, the event follows when the view opens. */
     if (node_is_light(n, id) && !hosts_knows_fleet(f->daemon->hosts)) {
         known->is_online |= is_new && !n->view.is_open;
         return;
     }
+    check_labels(f, id, known);
     if (known->is_online == hosts_is_online(f->daemon->hosts, id))
         return;
     known->is_online = !known->is_online;
@@ -273,7 +340,7 @@ static void check_departures(struct fleet_events *f)
         if (f->is_member || known->is_online)
             publish_member(f, f->is_member ? departure_of(n, &id) : "offline",
                            &id, known->name);
-        free(map_remove(&f->members, &id));
+        free_member(map_remove(&f->members, &id));
     }
 }
 
@@ -294,8 +361,17 @@ static bool check_cluster(struct fleet_events *f, bool reports)
         publish_member(f, "joined", &n->key.id, n->name);
     f->is_member = is_member;
     f->cluster = cluster;
+    f->self.is_draining = false;
     forget_members(f);
     return true;
+}
+
+static void check_self(struct fleet_events *f)
+{
+    const struct node_id *id = &f->daemon->node->key.id;
+
+    check_drain(f, id, &f->self);
+    check_labels(f, id, &f->self);
 }
 
 static void check_members(struct fleet_events *f, bool is_first)
@@ -307,6 +383,7 @@ static void check_members(struct fleet_events *f, bool is_first)
     size_t it = 0;
 
     check_departures(f);
+    check_self(f);
     while (f->is_member &&
            (m = members_next(n->cluster.now->members, &it)) != NULL)
         if (!node_id_equal(&m->id, &n->key.id))
@@ -324,6 +401,7 @@ static void check_full_members(struct fleet_events *f)
     const struct members *list = f->daemon->node->cluster.now->members;
     const struct cluster_member *m;
 
+    check_self(f);
     for (size_t it = 0; (m = members_next(list, &it)) != NULL;)
         if (!m->is_consumer)
             check_member(f, &m->id, true);
@@ -387,6 +465,7 @@ void fleet_events_free(struct fleet_events *f)
     file_list_unlisten(&f->files);
     loop_defer_cancel(&f->check);
     forget_members(f);
+    free(f->self.labels);
     lost_members_free(f->lost);
     free(f);
 }

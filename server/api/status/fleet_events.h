@@ -1,4 +1,5 @@
-/* The events `file`, `image`, `channel`, `replicas`, `member`, `service`, `config` and `rollout`.
+/* The events `file`, `image`, `channel`, `replicas`, `member`, `labels`, `drain`, `service`, `config`
+ * and `rollout`.
  *
  * One cause can change thousands of files or images: a join, or a member that goes offline. Each type is
  * therefore limited to FLEET_EVENTS_PER_S. Beyond that rate, one event with the news "many" replaces
@@ -38,5 +39,6 @@ void fleet_events_note_config(struct fleet_events *f, enum config_news news,
                               const struct node_id *node);
 void fleet_events_note_rollout(struct fleet_events *f,
                                const struct rollout_news *news);
-/* The member list has changed, or a member has connected or disconnected. */
+/* The member list has changed, a member has connected or disconnected, or its drain or labels
+ * may have changed. */
 void fleet_events_note_members(struct fleet_events *f);

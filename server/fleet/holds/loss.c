@@ -35,9 +35,15 @@ struct loss_inquiry {
 
 /* ---- the result -----------------------------------------------------------*/
 
-static bool is_finished(const struct loss_report *r)
+bool loss_is_finished(const struct loss_report *r)
 {
     return r->remaining == 0 && r->losses.total == 0 &&
+           r->inventory != INVENTORY_PENDING;
+}
+
+bool loss_is_blocked(const struct loss_report *r)
+{
+    return !loss_is_finished(r) && r->copying == 0 && r->losses.copying == 0 &&
            r->inventory != INVENTORY_PENDING;
 }
 
@@ -45,12 +51,9 @@ const char *loss_drain_state(const struct loss_report *r)
 {
     if (!r->is_draining)
         return "none";
-    if (is_finished(r))
+    if (loss_is_finished(r))
         return "done";
-    return r->copying > 0 || r->losses.copying > 0 ||
-                   r->inventory == INVENTORY_PENDING
-               ? "copying"
-               : "blocked";
+    return loss_is_blocked(r) ? "blocked" : "copying";
 }
 
 bool loss_is_safe(const struct loss_report *r)
@@ -62,7 +65,7 @@ bool loss_is_safe(const struct loss_report *r)
 
 bool loss_is_drained(const struct loss_report *r)
 {
-    return r->is_draining && is_finished(r) && loss_is_safe(r);
+    return r->is_draining && loss_is_finished(r) && loss_is_safe(r);
 }
 
 bool loss_is_known(const struct loss_report *r)
@@ -379,7 +382,7 @@ static bool needs_confirmation(const struct loss_inquiry *q)
 
     if (q->confirmation != LOSS_CONFIRM)
         return false;
-    return r->is_draining ? is_finished(r)
+    return r->is_draining ? loss_is_finished(r)
                           : r->losses.total == 0 && may_wait(q->holds);
 }
 

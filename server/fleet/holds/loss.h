@@ -86,6 +86,10 @@ void loss_report(struct holds *h, const struct node_id *node,
                  void *arg);
 void loss_report_free(struct loss_report *r); /* may be NULL */
 
+/* Is nothing known left to copy? */
+bool loss_is_finished(const struct loss_report *r);
+/* Is something left, of which nothing can be copied at present? */
+bool loss_is_blocked(const struct loss_report *r);
 /* "none", "copying", "blocked" or "done". A member that is offline or runs libfirn can be done
  * without an inventory. */
 const char *loss_drain_state(const struct loss_report *r);

@@ -112,7 +112,7 @@ async function requests(node, outsider) {
     stored(both, 'GET', '/docs/image-catalogue/entries'),
     stored(both, 'GET', `/docs/${catalogue}/entries/image/base/1/${disk}/`),
     stored(both, 'GET', '/docs/image-catalogue/events?wait=0'),
-    stored(['docs:write'], 'PUT', '/docs/node-state/entries/k', value),
+    stored(['docs:write'], 'PUT', '/node/status', value),
     system('PUT', '/docs/image-catalogue/entries/k', value),
     system('PUT', `/docs/${catalogue}/entries/large`, { body: pattern(20_000) }),
     system('POST', '/docs/image-catalogue/entries', line),

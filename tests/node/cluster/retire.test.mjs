@@ -14,7 +14,7 @@ import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, hasReplica, stateOf } from '../lib/stored.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 async function startCluster(t, settings) {
   const [founder, ...others] = (await Promise.all(Object.entries(settings).map(([name, args]) =>
@@ -100,6 +100,55 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal((await holdsOf(a, pinned.hash))[0][0], 'cache');
   });
 
+  test('a program retires a member and keeps an inventory, although it repeats each request on another member', async (t) => {
+    const nodes = await startCluster(t, { a: [], b: [], c: ['--node.labels=site=x', '--limits.upload=1kB'] });
+    const [a, b, c] = nodes;
+    const member = `/api/v1/cluster/members/${c.id}`;
+    const newsOf = async (node, type) => {
+      const { next } = await node.api('GET', '/events?wait=0');
+      const { events } = await node.api('GET', `/events?wait=0&types=${type}&since=${next.split('-')[0]}-0`);
+      return events.filter(({ data }) => data.id === c.id).map(({ data }) => data.labels ?? data.news);
+    };
+    const untilNews = async (type, expected) => {
+      for (const node of nodes) await untilEqual(() => newsOf(node, type), expected);
+    };
+    const outcome = async (node, method, path) => {
+      const { status, body } = await node.call(method, member + path);
+      return [status, body.code, (body.loss ?? body).state];
+    };
+    await untilNews('labels', [{ site: 'x' }]);
+    for (const node of [a, b]) await node.api('POST', `/cluster/members/${c.id}/labels`, { json: { labels: { role: 'hv' } } });
+    await untilNews('labels', [{ site: 'x' }, { site: 'x', role: 'hv' }]);
+
+    const { hash } = await c.addBytes(randomBytes(1 << 20), { tag: 'slow' });
+    assert.deepEqual(await outcome(a, 'GET', '/drain?wait=60'), [409, 'cluster_not_drained', 'none']);
+    for (const node of [a, b]) assert.deepEqual(await outcome(node, 'PUT', '/drain?wait=0.1'), [504, 'wait_timeout', 'copying']);
+    await untilNews('drain', ['started']);
+    const undone = outcome(b, 'GET', '/drain?wait=60');
+    await a.api('DELETE', `/cluster/members/${c.id}/drain`);
+    assert.deepEqual(await undone, [409, 'cluster_not_drained', 'none']);
+    await untilNews('drain', ['started', 'ended']);
+
+    const waits = [a, b].map((node) => outcome(node, 'PUT', '/drain?wait=120'));
+    await c.quiet('limits', '--upload', '1GB/s');
+    for (const wait of waits) assert.deepEqual(await wait, [200, undefined, 'done']);
+    await untilNews('drain', ['started', 'ended', 'started']);
+    await untilNews('labels', [{ site: 'x' }, { site: 'x', role: 'hv' }]);
+    await a.api('DELETE', `/cluster/members/${c.id}?drained=true`);
+    await until('the other member knows of the removal', async () => (await b.api('GET', '/nodes')).items.length === 2);
+    const { id } = await a.api('POST', '/cluster/invitations', { json: { reusable: true } });
+    for (const node of [a, b]) {
+      for (const [method, path] of [['DELETE', '?drained=true'], ['PUT', '/drain?wait=60']]) {
+        const { status, body } = await node.call(method, member + path);
+        assert.deepEqual([status, body.code, body.removed], [404, 'cluster_not_found', true]);
+      }
+    }
+    assert.equal((await a.call('DELETE', `/api/v1/cluster/members/58${'66'.repeat(31)}`)).body.removed, undefined);
+    assert.ok((await a.api('GET', '/cluster/invitations')).items.some((it) => it.id === id));
+    await c.stop();
+    assert.equal((await a.getBytes(hash)).length, 1 << 20);
+  });
+
   test('a tag that the successor uses for older content is handed over under another name', async (t) => {
     const [a, b] = await startCluster(t, { a: [], b: [] });
     const long = '\u00e9'.repeat(127);
@@ -175,6 +224,8 @@ describe('a member is retired', { concurrency: 3 }, () => {
     const failed = await a.fails(['cluster', 'remove', '--drain', 'b'], code.failed, /The drain of b cannot finish/);
     for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/,
       /document private \(1 value, .*no other member has joined this document/]) assert.match(failed.err, line);
+    const { status, body } = await a.call('GET', `/api/v1/cluster/members/${b.id}/drain?wait=120`);
+    assert.deepEqual([status, body.detail, body.loss.state], [409, 'b is not drained: its drain is blocked.', 'blocked']);
     assert.equal(await a.output(['get', 'moved', '-o', '-']), 'current');
     assert.deepEqual((await holdsOf(a, outdated.hash))[0].slice(0, 2), ['tag', 'moved.from-b']);
 

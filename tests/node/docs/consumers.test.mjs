@@ -22,6 +22,7 @@ const DOCUMENTS = [CATALOGUE, 'node-state', 'cluster-config', 'metadata'];
 const QUOTA = 8192;
 const MARKED = '{"version":"1","replicas":1}'; // the value of the forbidden entries
 const TOO_LARGE = 'x'.repeat(257);
+const LARGE_STATUS = 'x'.repeat(8193);
 const REFUSED = 3; // an exit code of the tool
 
 const skip = lacking('sqlite3');
@@ -88,7 +89,7 @@ before(async () => {
   for (const node of [b, former]) await admit(a, node);
   for (const node of [honest, hostile]) await admit(a, node, '--consumer');
   image = await a.addImage('base:1');
-  forbiddenHashes = await Promise.all([MARKED, TOO_LARGE]
+  forbiddenHashes = await Promise.all([MARKED, TOO_LARGE, LARGE_STATUS]
     .map(async (value) => (await a.addBytes(Buffer.from(value))).hash));
   await new FirnDoc(a, 'cluster-config').put('dns', '1');
   authorOfA = (await a.api('GET', '/authors')).items.find((author) => author.default).id;
@@ -110,20 +111,21 @@ function forbiddenEntries() {
       `overlay/base/1/${hash}/${own}/0123456789abcdef/`, `node/${a.id}/`, `progress/${a.id}/`,
       `copy/base/1/${b.id}/`, `lease/base/1/${hash}/${a.id}/`, `copy/base/${own}/${a.id}/`,
       `node/${own}/more/`, `${own}/author/${authorOfA}`, 'unknown/'],
-    'node-state': [`${a.id}/state`, `${own}/other`, `${a.id}/author/${own}`],
+    'node-state': [`${a.id}/state`, `${a.id}/status`, `${own}/status/more`, `${own}/statuses`, `${own}/other`, `${a.id}/author/${own}`],
     'cluster-config': ['dns', `node/${own}/`],
     metadata: ['key', `${own}/state`],
   };
   const tombstones = {
     [CATALOGUE]: ['', 'image/', `image/base/1/${hash}/`, 'copy/', `copy/base/1/${a.id}/`, 'node/',
       `node/${own}`],
-    'node-state': ['', `${own}/`, `${a.id}/state`, `${a.id}/author/${authorOfA}`],
+    'node-state': ['', `${own}/`, `${own}/stat`, `${a.id}/state`, `${a.id}/status`, `${a.id}/author/${authorOfA}`],
     'cluster-config': ['', 'd', 'dns'],
     metadata: [''],
   };
   return Object.fromEntries(DOCUMENTS.map((doc) => [doc, [
     ...keys[doc].map((key) => [key, MARKED]), ...tombstones[doc].map((key) => [key, '']),
-    ...doc === CATALOGUE ? [[`copy/large/1/${own}/`, TOO_LARGE]] : []]]));
+    ...doc === CATALOGUE ? [[`copy/large/1/${own}/`, TOO_LARGE]] : [],
+    ...doc === 'node-state' ? [[`${own}/status`, LARGE_STATUS]] : []]]));
 }
 
 /** No node has stored a forbidden value or any tombstone, or has lost an entry. */
@@ -132,7 +134,7 @@ async function assertUnchanged() {
   for (const node of [a, b, honest]) {
     assert.deepEqual(await sql(node, `SELECT cast(e.key AS text) FROM doc_entries e
       JOIN docs d USING (doc) WHERE d.name IN ('${DOCUMENTS.join("', '")}')
-      AND (e.size = 0 OR lower(hex(e.hash)) IN (?, ?))`, ...forbiddenHashes), []);
+      AND (e.size = 0 OR lower(hex(e.hash)) IN (?, ?, ?))`, ...forbiddenHashes), []);
     await untilValueStored(node, 'cluster-config', 'dns', '1');
     assert.equal(await hasKey(node, CATALOGUE, `image/base/1/${image.hash}/`), true);
   }
@@ -147,6 +149,39 @@ test('an honest consumer reads images and reports its state without a refusal', 
   await assertUnchanged();
   for (const node of [a, b, honest]) assert.equal(await node.metric('firn_docs_refused_total'), 0);
   assert.doesNotMatch(honest.log, /\b(WARN|ERROR)\b.*(docs|catalogue|state of this node)/i);
+});
+
+test('each host writes its own status and no other key, and its removal purges the status', { skip }, async () => {
+  const [host] = await startNodes(scope, ['host'], { discovery: ['exchange'] });
+  await admit(a, host, '--consumer');
+  const entries = '/api/v1/docs/node-state/entries';
+  const largest = LARGE_STATUS.slice(1);
+  for (const node of [host, b]) {
+    const key = `${node.id}/status`;
+    let { next } = await a.api('GET', '/docs/node-state/events?wait=0');
+    for (const body of ['first', largest]) await node.api('PUT', '/node/status', { body });
+    await until('the member reports the status', async () => {
+      const poll = await a.api('GET', `/docs/node-state/events?since=${next}&wait=5`);
+      next = poll.next;
+      return poll.events.some(({ data }) => data.key === key && data.size === largest.length);
+    });
+    await until('the member lists the status', async () =>
+      (await a.api('GET', '/docs/node-state/entries?values=true')).items.some((it) => it.key === key && it.value === largest));
+    for (const body of [LARGE_STATUS, largest.repeat(10)]) {
+      const { status, body: problem } = await node.call('PUT', '/api/v1/node/status', { body });
+      assert.deepEqual([status, /at most 8192 bytes/.test(problem.detail)], [413, true]);
+    }
+    for (const other of [`${a.id}/status`, `${node.id}/state`, `${key}/more`]) {
+      assert.equal((await node.call('PUT', `${entries}/${other}`, { body: 'forged' })).status, 403, other);
+      assert.equal((await node.call('POST', entries, { json: [{ key: other, value: 'forged' }] })).status, 403, other);
+    }
+    await node.succeed(['docs', 'set', 'node-state', key, 'by the client']);
+  }
+  assert.equal((await host.call('DELETE', `${entries}/${a.id}/state`)).status, 403);
+  await a.succeed(['cluster', 'remove', 'host']);
+  await host.stop();
+  for (const node of [a, b]) await until('the status is purged', async () => !await hasKey(node, 'node-state', `${host.id}/status`));
+  assert.equal(await a.metric('firn_docs_refused_total'), 0);
 });
 
 test('no forbidden entry is stored or relayed', { skip }, async () => {

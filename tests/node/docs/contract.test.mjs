@@ -219,6 +219,12 @@ test('events of a document', async () => {
   }
 });
 
+test('the status of the node', async () => {
+  const { body } = await expect(201, 'putNodeStatus', `${API}/node/status`, { body: 'ready' });
+  assert.equal(body.key, `${node.id}/status`);
+  await refused(400, 'doc_value_empty', 'putNodeStatus', `${API}/node/status`, { body: '' });
+});
+
 test('syncs of a document', async () => {
   await expect(200, 'getDocSync', `${DOC}/sync`);
   await refused(404, 'doc_not_found', 'getDocSync', `${API}/docs/none/sync`);

@@ -16,6 +16,7 @@ const CALLS = ['getFromService', 'postToService', 'putToService', 'patchAtServic
 
 /** [rule, operations, reason]. The rule still runs, and must fail. */
 const exceptions = [
+  [OVERWRITES, ['putNodeStatus'], 'It is a short name of one key. To write that key on a condition, use putDocValue.'],
   [OVERWRITES, ['putBlob', 'putBlobVerified', 'putCollection', 'deleteBlob'],
     'The content of a blob never changes. To move its tag on a condition, use putTag.'],
   [OVERWRITES, ['continueUpload', 'continueImageUpload', 'deleteUpload', 'deleteImageUpload'],

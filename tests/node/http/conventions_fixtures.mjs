@@ -398,6 +398,7 @@ export const requests = {
   shareDoc: () => ({ json: { mode: 'read', expires_s: 3600 } }),
   writeDocEntries: (world, { params }) =>
     ({ body: '{"key":"new","value":"x"}\n', observe: `${API}/docs/${params.doc}/entries/new` }),
+  putNodeStatus: () => ({ body: Buffer.from('ready') }),
   putDocValue: () => ({ body: bytes() }),
   getDocSync: async ({ node, peers }) => {
     for (const { peer } of peers) await node.api('POST', '/docs/metadata/sync', { json: { peer } });

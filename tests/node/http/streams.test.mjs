@@ -37,6 +37,7 @@ function table() {
   const poll = (id, path, more) => ({ id, kind: 'poll', path, ...more });
   const feed = (id, path, gap) => [stream(id, path, { gap }), poll(id, path, { gap })];
   const write = (id, method, path, json) => poll(id, path, { method, json });
+  const drain = `/cluster/members/${other?.id}/drain`;
   return [
     ...feed('getEvents', '/events?types=service', 'reset'),
     ...feed('getDocEvents', '/docs/notes/events', 'reset'),
@@ -48,6 +49,7 @@ function table() {
     poll('getTransfer', `/transfers/${transfer}`),
     poll('getImageImport', '/images/slow/1/import'),
     poll('getImagePlacement', '/images/web/1/placement'),
+    poll('getDrain', drain),
     poll('getImageRollout', '/images/web/stable/rollout'),
     poll('getConfigRollout', '/configs/site/rollout'),
     poll('getConfiguration', '/configs/site?after=1'),
@@ -58,6 +60,7 @@ function table() {
     write('putImageRollout', 'PUT', '/images/web/stable/rollout', { where: {} }),
     write('patchImageRollout', 'PATCH', '/images/web/stable/rollout', { paused: false }),
     write('putImagePlacement', 'PUT', '/images/web/1/placement', { replicas: 3 }),
+    write('startDrain', 'PUT', drain),
     write('importImage', 'POST', '/images/slow/1/import', { url }),
     write('importFile', 'POST', '/imports', { url: `${url}?file` }),
     write('startTransfer', 'POST', '/transfers', remoteBlob),
@@ -164,6 +167,7 @@ before(async () => {
   await node.api('PUT', '/images/web/stable/rollout', { json: { where: {} } });
   await node.api('PUT', '/configs/site?kind=file&wait=0', { body: content });
   await node.api('POST', '/configs/site/followers', { json: { path: '/site' } });
+  await node.api('PUT', `/cluster/members/${other.id}/drain`);
   transfer = (await node.api('POST', '/images/slow/1/import', { json: { url } })).id;
 });
 
@@ -192,7 +196,7 @@ test('the table has every stream and poll of OpenAPI, and each documents its sta
 
 test('abandoned requests are freed: direct, over TLS and forwarded', { skip }, async (t) => {
   const tls = { base: `https://${HOST}:8420`, rejectUnauthorized: false, headers: { authorization: `Bearer ${token}` } };
-  const forwardable = table().filter((row) => isRead(row) || !row.path.startsWith('/configs/'));
+  const forwardable = table().filter((row) => isRead(row) || !/^\/(configs|cluster)\//.test(row.path));
   const watches = [...openAll(t, table()), ...openAll(t, table(), tls), ...openAll(t, forwardable, forwarded())];
   await untilWaiting(watches);
   for (const watch of watches) watch.close();

@@ -36,7 +36,7 @@ static const char closed[] =
     "getTransferStats getTransfer patchTransfer cancelTransfer "
     "getTransferEvents listTokens addToken deleteToken getCluster newCluster "
     "leaveCluster joinCluster removeMember getDrain startDrain endDrain "
-    "demoteMember changeMemberLabels "
+    "demoteMember changeMemberLabels putNodeStatus "
     "listCredentials revokeCredentials renewCredential "
     "listInvitations addInvitation deleteInvitation getAccess setAccess "
     "withdrawTicket getAudit listNodes getFromNode postToNode putToNode "

@@ -43,6 +43,7 @@ const phrases = Object.fromEntries(Object.entries({
   'join a document': 'joinDoc',
   'delete the document $': 'deleteDoc',
   'change the document $': 'writeDocEntries putDocPolicy',
+  'report the status': 'putNodeStatus',
   'set the key $': 'putKey putDocValue',
   'delete the key $': 'deleteKey deleteDocValue',
   'delete the keys $': 'deleteKeys',

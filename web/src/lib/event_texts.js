@@ -45,6 +45,8 @@ export const eventTexts = {
   channel: (d) => `${d.name}:${d.channel} ${d.version ? `points to ${d.version}` : 'deleted'}`,
   replicas: (d) => `${d.name}:${d.version} has ${d.online} of ${d.wanted} replicas`,
   member: (d, peerName) => `${peerOf(d, peerName)}: ${d.news}`,
+  labels: (d, peerName) => `${peerOf(d, peerName)}: ${Object.entries(d.labels).map((it) => it.join('=')).join(', ') || 'no labels'}`,
+  drain: (d, peerName) => `${peerOf(d, peerName)}: drain ${d.news}`,
   config: (d, peerName) => (d.news === 'deleted' ? `${d.name} deleted`
     : `${d.name}: revision ${d.revision} ${d.news}${d.node ? ` on ${d.node_name || peerName(d.node)}` : ''}`),
   service: (d, peerName) => `${d.name} ${d.news} on ${d.node_name || peerName(d.node)}`,

@@ -41,7 +41,7 @@ function reloadAfter(type, data) {
   for (const listener of eventListeners) listener(type, data);
   if (type === 'transfer') transferChanged(data);
   else if (blobEvents.has(type)) storageChanged();
-  else if (type === 'peer' || type === 'member') linksChanged();
+  else if (['peer', 'member', 'labels', 'drain'].includes(type)) linksChanged();
   else if (type === 'doc') docsChanged();
   else if (type === 'p2p') linksChanged();
   else if (type === 'discovery') {
