@@ -4465,7 +4465,18 @@ paths:
           in: query
           description: |
             Add `value`, `value_b64` or `value_omitted` to each entry. A page then ends after 1 MiB
-            of values, and can be the body of `writeDocEntries`.
+            of values. Without `deleted` and `history`, it can be the body of `writeDocEntries`.
+          schema: {type: boolean, default: false}
+        - name: deleted
+          in: query
+          description: Also list deleted keys, whose `size` is 0.
+          schema: {type: boolean, default: false}
+        - name: history
+          in: query
+          description: |
+            List the latest entry of each author for exactly the key in `prefix`, including deletions. The
+            first entry applies, and the others follow from new to old. The list has one page, and excludes
+            `author`, `since` and `cursor`.
           schema: {type: boolean, default: false}
       responses:
         "200":
@@ -11353,6 +11364,7 @@ components:
         size: {$ref: "#/components/schemas/Bytes"}
         timestamp: {$ref: "#/components/schemas/Time", description: "Time of writing by the clock of its author, in microseconds."}
         held: {type: boolean, description: The value is on this node.}
+        etag: {type: string, description: "With `history`: the `ETag` of the value, for `If-Match`."}
         value: {type: string, description: "With `values`, if the value is UTF-8 without a zero byte."}
         value_b64: {$ref: "#/components/schemas/Base64Url", description: "With `values`, for other bytes."}
         value_omitted:

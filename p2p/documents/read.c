@@ -7,7 +7,8 @@
 #include "documents/documents_int.h"
 #include "documents/read.h"
 
-#define MAX_LOOKS 4096 /* entries that a step looks at, for a page */
+#define RESERVED_PREFIX "~firn/" /* of links and checkpoints */
+#define MAX_LOOKS 4096           /* entries that a step looks at, for a page */
 #define MAX_STEPS 256 /* of a page, so that a request ends before its timeout */
 
 struct page {
@@ -16,7 +17,7 @@ struct page {
     struct node_id id; /* of the document */
     struct buf text;   /* prefix or key, then `after` */
     size_t prefix_len;
-    bool has_after, has_author, has_values, more;
+    bool has_after, has_author, has_values, has_deleted, more;
     bool has_damage; /* an entry was omitted */
     struct node_id author;
     bool is_own; /* `author_key` is that of `author` */
@@ -25,6 +26,7 @@ struct page {
     uint64_t since;
     size_t limit, max_value_bytes;
     struct db *db;
+    struct link_reader links; /* during history_step() */
     struct doc_item *items;
     struct buf keys;   /* of the items, one after the other */
     struct buf values; /* in the same way */
@@ -155,6 +157,16 @@ static enum err get_step(struct db *db, void *arg)
     return e;
 }
 
+/* The node's own records have the form of tombstones, but are not deleted keys. */
+static enum err add_listed(const struct doc_entry *e, void *arg)
+{
+    const size_t len = strlen(RESERVED_PREFIX);
+    bool is_record = e->size == 0 && e->key.len >= len &&
+                     memcmp(e->key.ptr, RESERVED_PREFIX, len) == 0;
+
+    return is_record ? ERR_OK : add_item(e, arg);
+}
+
 static enum err find_step(struct db *db, void *arg)
 {
     struct page *p = arg;
@@ -167,6 +179,7 @@ static enum err find_step(struct db *db, void *arg)
         .since = p->since,
         .limit = p->limit - p->len,
         .max_looks = MAX_LOOKS,
+        .has_deleted = p->has_deleted,
     };
     enum err e = begin_step(db, p);
     size_t key_len;
@@ -175,7 +188,7 @@ static enum err find_step(struct db *db, void *arg)
         return e;
     q.aliases = p->aliases.at;
     q.aliases_len = p->aliases.len;
-    e = doc_list(db, p->number, &q, add_item, p, &p->next, &p->more);
+    e = doc_list(db, p->number, &q, add_listed, p, &p->next, &p->more);
     if (e != ERR_LIMIT || p->len == 0)
         return e;
     key_len = p->items[p->len - 1].key.len;
@@ -184,6 +197,43 @@ static enum err find_step(struct db *db, void *arg)
     return key_len == 0 ? ERR_OK
                         : buf_add(&p->next, p->keys.ptr + p->keys.len - key_len,
                                   key_len);
+}
+
+/* ERR_LIMIT ends the walk. A value that its own writer has withdrawn through an auxiliary stays hidden. */
+static enum err add_replaced(const struct doc_entry *e, void *arg)
+{
+    struct page *p = arg;
+    bool is_withdrawn = false;
+    enum err err;
+
+    if (p->len == p->limit || p->links.cost > LINK_STEP_COST ||
+        !slice_equal(e->key, (struct slice){p->text.ptr, p->text.len}))
+        return ERR_LIMIT;
+    if (node_id_equal(&e->author, &p->items[0].author))
+        return ERR_OK;
+    err = link_is_replaced(p->db, &p->links, e, &is_withdrawn);
+    return err != ERR_OK || is_withdrawn ? err : add_item(e, p);
+}
+
+/* The walk does not order entries of the same timestamp, so the one that applies is read first. */
+static enum err history_step(struct db *db, void *arg)
+{
+    struct page *p = arg;
+    const struct slice key = {p->text.ptr, p->text.len};
+    enum err e;
+
+    p->db = db;
+    e = doc_newest(db, p->number, key, NULL, add_item, p);
+    if (e == ERR_NOT_FOUND)
+        return ERR_OK;
+    if (e == ERR_OK && p->has_damage)
+        return ERR_CORRUPT;
+    if (e != ERR_OK)
+        return e;
+    link_reader_init(&p->links, p->number);
+    e = doc_walk_keys(db, p->number, key, add_replaced, p);
+    link_reader_clear(&p->links);
+    return e == ERR_LIMIT ? ERR_OK : e;
 }
 
 /* ---- on the loop -------------------------------------------------------*/
@@ -325,9 +375,25 @@ void doc_find(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
     p->prefix_len = f->prefix.len;
     p->has_after = f->has_after;
     p->has_values = f->has_values;
+    p->has_deleted = f->has_deleted;
     p->max_value_bytes = f->max_value_bytes;
     e = buf_add(&p->text, f->prefix.ptr, f->prefix.len);
     if (e == ERR_OK && f->has_after)
         e = buf_add(&p->text, f->after.ptr, f->after.len);
     start_page(p, e, find_step);
+}
+
+void doc_history(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
+                 void *arg)
+{
+    struct page *p = new_page(doc, NULL, done, arg);
+
+    assert(f->limit > 0 && f->limit <= 1000);
+    if (p == NULL)
+        return;
+    p->limit = f->limit;
+    p->has_values = f->has_values;
+    p->max_value_bytes = f->max_value_bytes;
+    start_page(p, buf_add(&p->text, f->prefix.ptr, f->prefix.len),
+               history_step);
 }

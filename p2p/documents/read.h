@@ -53,6 +53,7 @@ struct doc_find {
     uint64_t since;               /* microseconds; 0: all */
     size_t limit;                 /* 1..1000 */
     bool has_values;
+    bool has_deleted; /* list deleted keys too, with the size 0 */
     size_t
         max_value_bytes; /* the page ends when its values reach this; 0: no limit */
     /* Once this is true, a page that needs a further step fails with ERR_CANCELLED. May be NULL;
@@ -64,6 +65,12 @@ struct doc_find {
  * user's document, only because of max_value_bytes or after a million skipped entries. `f` is copied. */
 void doc_find(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
               void *arg);
+
+/* The entry of each author for exactly the key f->prefix, including tombstones: first the one that
+ * applies, then the others from new to old. The page omits the oldest entries if they exceed f->limit
+ * or f->max_value_bytes, and never has `more`. Of the other fields, only has_values applies. */
+void doc_history(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
+                 void *arg);
 
 /* Fetch the content of an entry now, whatever the policy says. ERR_OK: it is here.
  * ERR_NOT_FOUND: no node that was asked has it; ERR_UNREACHABLE: there is no

@@ -253,9 +253,10 @@ struct doc_query {
     uint64_t since;   /* microseconds; older ones are left out */
     size_t limit;     /* entries to find */
     size_t max_looks; /* entries to look at */
+    bool has_deleted; /* also list a key whose newest entry is a tombstone */
 };
 
-/* Entries by key, each key once, without tombstones and the entries that they hide.
+/* The newest entry of each key, by key. A deleted key is listed only with q->has_deleted.
  * *more: the list may continue, after the key in *next. */
 ERR_RESULT enum err doc_list(struct db *db, int64_t doc,
                              const struct doc_query *q, doc_walk_fn *fn,

@@ -171,7 +171,7 @@ static enum err give_entry(const struct doc_entry *e, void *arg)
 {
     struct key_listing *l = arg;
 
-    if (e->size == 0 || e->timestamp < l->q->since)
+    if ((e->size == 0 && !l->q->has_deleted) || e->timestamp < l->q->since)
         return ERR_OK;
     l->found++;
     return l->fn(e, l->arg);

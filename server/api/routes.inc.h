@@ -473,8 +473,8 @@ ROUTE("DELETE", V1 "/docs/{doc}", "deleteDoc", "", BODY_NONE, SCOPE_DOCS_WRITE,
 ROUTE("POST", V1 "/docs/{doc}/share", "shareDoc", "", BODY_JSON,
       SCOPE_DOCS_WRITE, handle_doc_share, .forwarded = WRITE_ALLOWED)
 ROUTE("GET", V1 "/docs/{doc}/entries", "listDocEntries",
-      "prefix author since cursor limit enc values", BODY_NONE, SCOPE_DOCS_READ,
-      handle_doc_entries)
+      "prefix author since cursor limit enc values deleted history", BODY_NONE,
+      SCOPE_DOCS_READ, handle_doc_entries)
 ROUTE("POST", V1 "/docs/{doc}/entries", "writeDocEntries", "author",
       BODY_STREAM, SCOPE_DOCS_WRITE, handle_doc_lines,
       .forwarded = WRITE_ALLOWED)

@@ -1,4 +1,4 @@
-/* Reading a document: pages of entries, and single values.
+/* Reading a document: pages of entries, the history of a key, and single values.
  *
  *   handle_doc_value   runs a job that finds the newest entry and opens its value
  *   value_answered     replies if the value is local or not needed;
@@ -43,7 +43,8 @@ struct doc_find_job {
     struct node_id author;
     uint64_t since; /* microseconds; 0: all */
     size_t limit;
-    bool has_values;
+    bool has_values, has_deleted;
+    bool is_history; /* of the key in `prefix` */
     /* ---- */
     struct doc_item *items;
     size_t len;
@@ -114,7 +115,7 @@ static enum err take_page(struct doc_find_job *f, const struct doc_page *page)
         move_bytes(&it->key, &to);
         move_bytes(&it->value, &to);
     }
-    f->more = page->more || len < page->len;
+    f->more = !f->is_history && (page->more || len < page->len);
     if (len < page->len)
         next = f->items[len - 1].key;
     return f->more ? buf_add(&f->next, next.ptr, next.len) : ERR_OK;
@@ -133,24 +134,26 @@ static void find_run(void *arg)
 {
     struct doc_find_job *f = arg;
     struct doc *doc = doc_ref_find(&f->job, &f->ref, ACL_READ);
+    struct doc_find query = {
+        .prefix = slice_of(&f->prefix),
+        .after = slice_of(&f->after),
+        .has_after = f->has_after,
+        .author = f->has_author ? &f->author : NULL,
+        .since = f->since,
+        .limit = f->limit,
+        .has_values = f->has_values,
+        .has_deleted = f->has_deleted,
+        .max_value_bytes = PAGE_VALUE_BYTES,
+    };
 
     if (doc == NULL) {
         job_finish(&f->job, ERR_NOT_FOUND);
-        return;
+    } else if (f->is_history) {
+        doc_history(doc, &query, found, f);
+    } else {
+        query.is_abandoned = job_watch_reader(&f->job);
+        doc_find(doc, &query, found, f);
     }
-    doc_find(doc,
-             &(struct doc_find){
-                 .prefix = slice_of(&f->prefix),
-                 .after = slice_of(&f->after),
-                 .has_after = f->has_after,
-                 .author = f->has_author ? &f->author : NULL,
-                 .since = f->since,
-                 .limit = f->limit,
-                 .has_values = f->has_values,
-                 .max_value_bytes = PAGE_VALUE_BYTES,
-                 .is_abandoned = job_watch_reader(&f->job),
-             },
-             found, f);
 }
 
 static void find_release(void *arg)
@@ -229,6 +232,24 @@ static enum err write_value(struct buf *out, const struct doc_item *it)
     return e == ERR_OK ? buf_add_u8(out, '}') : e;
 }
 
+static void etag_of(const struct doc_item *it, char out[static ENTRY_ETAG_SIZE])
+{
+    entry_etag(&(struct doc_etag){it->hash, it->timestamp}, out);
+}
+
+/* Add the ETag to the item at the end of `out`. */
+static enum err write_etag(struct buf *out, const struct doc_item *it)
+{
+    char etag[ENTRY_ETAG_SIZE];
+    enum err e;
+
+    etag_of(it, etag);
+    out->ptr[out->len - 1] = ',';
+    e = doc_json_bytes(out, "etag",
+                       (struct slice){(const uint8_t *)etag, strlen(etag)});
+    return e == ERR_OK ? buf_add_u8(out, '}') : e;
+}
+
 static enum err write_items(struct buf *out, const struct doc_find_job *f)
 {
     enum err e = buf_printf(out, "{\"items\":[");
@@ -238,7 +259,9 @@ static enum err write_items(struct buf *out, const struct doc_find_job *f)
             e = buf_add_u8(out, ',');
         if (e == ERR_OK)
             e = doc_json_item(out, &f->items[i]);
-        if (e == ERR_OK && f->has_values)
+        if (e == ERR_OK && f->is_history)
+            e = write_etag(out, &f->items[i]);
+        if (e == ERR_OK && f->has_values && f->items[i].size > 0)
             e = write_value(out, &f->items[i]);
     }
     return e;
@@ -293,17 +316,29 @@ static bool read_since(struct call *c, uint64_t *out)
     return true;
 }
 
+static bool read_history(struct call *c, struct doc_find_job *f)
+{
+    if (!read_flag(c, "history", &f->is_history))
+        return false;
+    if (f->is_history && (f->has_author || f->has_after || f->since > 0))
+        return refuse_param(
+            c, "history",
+            "a history cannot be combined with author, since or cursor");
+    return true;
+}
+
 static bool read_find(struct call *c, struct doc_find_job *f)
 {
     bool is_base64;
 
     f->has_after = uri_param(&c->uri, "cursor") != NULL;
     return read_limit(c, &f->limit) && read_flag(c, "values", &f->has_values) &&
+           read_flag(c, "deleted", &f->has_deleted) &&
            read_encoding(c, &is_base64) &&
            read_doc_bytes(c, "prefix", is_base64, &f->prefix) &&
            read_doc_bytes(c, "cursor", true, &f->after) &&
            read_since(c, &f->since) &&
-           read_author(c, &f->has_author, &f->author);
+           read_author(c, &f->has_author, &f->author) && read_history(c, f);
 }
 
 void handle_doc_entries(struct call *c)
@@ -322,11 +357,6 @@ void handle_doc_entries(struct call *c)
 }
 
 /* ---- http: one value ----------------------------------------------------*/
-
-static void etag_of(const struct doc_item *it, char out[static ENTRY_ETAG_SIZE])
-{
-    entry_etag(&(struct doc_etag){it->hash, it->timestamp}, out);
-}
 
 /* The response has no Last-Modified: an entry can arrive long after its timestamp, so `curl -z`
  * would take a new value for an old one. */

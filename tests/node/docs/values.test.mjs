@@ -82,6 +82,31 @@ test('documents with their values', async (t) => {
     Object.values(all).map((v) => Buffer.from(v)));
   });
 
+  await t.test('the history of a key has the value that another author has replaced or deleted', async () => {
+    const doc = await newDoc();
+    const { id: other } = await node.api('POST', '/authors', { json: {} });
+    const path = `/docs/${doc}/entries/k`;
+    const history = async (query = '') => (await list(doc, `&history=true&prefix=k${query}`)).items;
+    await node.api('PUT', `${path}ey`, { body: 'a longer key' });
+    assert.deepEqual(await history(), []);
+    await node.api('PUT', `${path}?author=${other}`, { body: 'first' });
+    await node.api('PUT', path, { body: 'second' });
+    const items = await history();
+    for (const item of items) contract.checkData('DocEntry', item);
+    assert.deepEqual(items.map((e) => [e.value, e.author === other]), [['second', false], ['first', true]]);
+    assert.deepEqual(await list(doc, '&history=true&prefix=k&limit=1'), { items: [items[0]], next: null });
+
+    await node.api('DELETE', path, { headers: { 'If-Match': items[0].etag } });
+    assert.deepEqual((await history()).map((e) => [e.size, e.value]), [[0, undefined], [5, 'first']]);
+    assert.deepEqual(await values(doc), { key: 'a longer key' });
+    assert.deepEqual((await list(doc, '&deleted=true')).items.map((e) => [e.key, e.size]), [['k', 0], ['key', 12]]);
+    assert.equal((await node.call('GET', `/api/v1/docs/${doc}/entries?history=true&author=${other}`)).status, 400);
+
+    // An auxiliary author signs the second write of `m`, because that key is then the prefix of another.
+    for (const [key, body] of [['m', 'a secret'], ['more', 'x'], ['m', 'public']]) await node.api('PUT', `/docs/${doc}/entries/${key}`, { body });
+    assert.deepEqual((await list(doc, '&history=true&prefix=m')).items.map((e) => e.value), ['public']);
+  });
+
   await t.test('a page is bounded in bytes', async () => {
     const doc = await newDoc();
     const entries = Array.from({ length: 100 }, (_, i) => ({ key: `${100 + i}`, value: 'x'.repeat(16_384) }));

@@ -192,7 +192,7 @@ declare namespace Rest {
   type DocJoin = { "ticket": string; "name"?: DocName };
   type DocShare = { "mode": DocCapability; "expires_s"?: number; "format"?: "iroh-0.35" | "iroh-0.94" };
   type Doc = { "id": string; "name": string | null; "capability": DocCapability; "shareable": "read" | "write" | null; "shared": boolean; "entries": number; "bytes": Bytes; "keys"?: number | null; "value_bytes"?: number | null; "missing": number; "peers": number; "syncing": number; "created": Time; "last_sync": string | null };
-  type DocEntry = { "key"?: string; "key_b64"?: Base64Url; "author": AuthorId; "hash": Hash; "size": Bytes; "timestamp": Time; "held": boolean; "value"?: string; "value_b64"?: Base64Url; "value_omitted"?: "too_large" | "missing" };
+  type DocEntry = { "key"?: string; "key_b64"?: Base64Url; "author": AuthorId; "hash": Hash; "size": Bytes; "timestamp": Time; "held": boolean; "etag"?: string; "value"?: string; "value_b64"?: Base64Url; "value_omitted"?: "too_large" | "missing" };
   type DocEvent = { "key"?: string; "key_b64"?: Base64Url; "author": AuthorId; "hash": Hash; "size": Bytes; "timestamp": Time; "peer": null | NodeId };
   type DocWritten = { "lines": number; "written": number; "deleted": number; "failed": number; "errors": (DocLineError)[] };
   type DocLineError = { "line": number; "code": ProblemCode; "detail": string };
