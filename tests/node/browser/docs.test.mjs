@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
-  press } from '../lib/browser.mjs';
+  press, pressSlowly, screenshot } from '../lib/browser.mjs';
+import { formCluster, startNodes } from '../lib/cluster.mjs';
 import { FakeDoc, author, docId, docsRoutes } from '../lib/fake_docs.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
 import { eventStream, fakeNode, findings, noEvents } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
 const other = '77'.repeat(32);
@@ -167,10 +168,10 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     notes.put('b', 'theirs', { timestamp: '2030-01-01T00:00:00Z' });
     await page.fill('#new-value', 'mine');
     await press(card(page), 'Save');
-    await card(page).getByText('This key has changed while').waitFor();
-    assert.equal(text('b'), 'theirs');
-    await press(card(page), 'Cancel');
+    await card(page).locator('.conflict').getByText('theirs').waitFor();
+    await press(card(page), 'Discard my changes');
     await card(page).locator('pre').getByText('theirs').waitFor();
+    assert.equal(text('b'), 'theirs');
   });
 
   await t.test('any bytes, from a file', async () => {
@@ -183,7 +184,7 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     assert.ok(notes.entries.get('file').value.equals(buffer));
   });
 
-  assertRefusedOnly(page, 412);
+  assertCalm(page);
 });
 
 test('an editor reports that the node responds again, and keeps its text', { skip: missing }, async (t) => {
@@ -265,7 +266,7 @@ test('changes are seen as they come, only while somebody looks', { skip: missing
 
   await page.getByRole('link', { name: 'All documents' }).click();
   await until('nobody listens', () => notes.streams.size === 0);
-  assertRefusedOnly(page, 504);
+  assertCalm(page);
 });
 
 test('documents are created, joined, shared, removed', { skip: missing }, async (t) => {
@@ -293,6 +294,7 @@ test('documents are created, joined, shared, removed', { skip: missing }, async 
   assert.equal(docs.length, 0);
   await press(page, 'Join a document');
   await page.fill('#doc-ticket', 'docaaacb');
+  await page.fill('#doc-name', 'joined');
   await press(page, 'Join');
   await page.getByRole('heading', { name: 'Keys', level: 2 }).waitFor();
   assert.ok(fake.requests.some((r) => r.url === '/api/v1/docs/join'));
@@ -349,6 +351,13 @@ test('two real nodes write one document', { skip: missing }, async (t) => {
   const answer = await nodes[0].api('POST', '/docs/notes/share', { json: { mode: 'write' } });
   await inDocs(b);
   await press(b, 'Join a document');
+  await b.fill('#doc-name', 'notes');
+  await b.fill('#doc-ticket', ' ');
+  await press(b, 'Join');
+  await b.locator('dialog .form-error').getByText(/ticket/).first().waitFor();
+  await until('the browser reports the refusal', () => b.complaints.length);
+  assertRefusedOnly(b, 400);
+  assert.equal((await nodes[1].call('GET', '/api/v1/docs/notes')).status, 404);
   await b.fill('#doc-ticket', answer.ticket);
   await press(b, 'Join');
   await key(b, 'greeting').click();
@@ -362,23 +371,75 @@ test('two real nodes write one document', { skip: missing }, async (t) => {
   await a.locator('.notice', { hasText: 'The policy was changed' }).waitFor();
   assert.equal((await nodes[0].api('GET', '/docs/notes/policy')).fetch, 'nothing');
 
+  const entry = '/docs/notes/entries/answer';
+  const stored = async (it) => (await it.api('GET', '/docs/notes/entries?prefix=answer&values=true')).items[0]?.value;
+  const changeElsewhere = async (body) => {
+    await nodes[0].api('PUT', entry, { body });
+    await untilEqual(() => stored(nodes[1]), body);
+  };
+  await t.test('a save shows the value that another node has written meanwhile, and may overwrite it', async () => {
+    await press(card(b), 'Edit');
+    await b.fill('#new-value', 'mine');
+    await changeElsewhere('theirs');
+    await press(card(b), 'Save');
+    await card(b).locator('.conflict').getByText('theirs').waitFor();
+    await screenshot(b, 'document-conflict');
+    await pressSlowly(card(b), 'Overwrite it', () => b.fill('#new-value', 'mine, and more'));
+    await untilEqual(() => stored(nodes[1]), 'mine');
+    await card(b).locator('[type=submit][aria-busy=false]').click();
+    await card(b).locator('pre').getByText('mine, and more').waitFor();
+  });
+
   await press(card(b), 'Delete…');
+  await changeElsewhere('later');
   await press(b.locator('dialog'), 'Delete');
+  await b.locator('dialog .conflict').getByText('later').waitFor();
+  assert.equal(await stored(nodes[1]), 'later');
+  await press(b.locator('dialog'), 'Delete anyway');
   await card(a).getByText('This key was deleted').waitFor();
   await key(a, 'answer').waitFor({ state: 'detached' });
   assertCalm(a);
   assertCalm(b);
 });
 
-test('the history lists the entry of an auxiliary author once', { skip: missing }, async (t) => {
-  const [original, auxiliary] = ['a', 'b'].map((digit) => digit.repeat(64));
-  const notes = new FakeDoc('notes', docId(1)).put('app', '1', { author: auxiliary })
-    .put('app/port', '2', { author: original }).put('own', '3');
-  const fake = await start(t, [notes]);
-  const page = await openDoc(await (await openBrowser(t)).newContext(), fake, notes);
-  await page.route((url) => url.searchParams.get('author') === author,
-    (route) => route.fulfill({ json: { items: [{ ...notes.item('app'), author }], next: null } }));
-  await key(page, 'app').click();
-  await page.waitForSelector('.versions');
-  assert.equal(await page.locator('.versions li').count(), 2);
+test('an edit that lost while its node was disconnected stays visible', { skip: missing }, async (t) => {
+  const [attic, cellar] = await startNodes(t, ['attic', 'cellar']);
+  await formCluster([attic, cellar]);
+  const [edited, deleted] = ['edited', 'services/frontend/configuration'];
+  const change = (on, method, name, body) => on.api(method, `/docs/metadata/entries/${name}`, { body });
+  const values = async (on) => (await on.api('GET', '/docs/metadata/entries?values=true')).items.map((it) => it.value);
+  for (const name of [edited, deleted]) await change(attic, 'PUT', name, 'first');
+  await untilEqual(() => values(cellar), ['first', 'first']);
+  await cellar.api('POST', '/p2p/stop');
+  for (const name of [edited, deleted]) await change(cellar, 'PUT', name, 'written offline');
+  await change(attic, 'PUT', edited, 'written later');
+  await change(attic, 'DELETE', deleted);
+  await cellar.api('POST', '/p2p/start');
+  await untilEqual(() => values(cellar), ['written later']);
+
+  const { id } = await cellar.api('GET', '/docs/metadata');
+  const page = await openPage(await (await openBrowser(t)).newContext(), cellar.url(`/#/docs/${id}`));
+  const replaced = card(page).locator('.replaced');
+  await key(page, edited).click();
+  await replaced.getByText(/Written by\s+this node .* replaced by\s+attic/).waitFor();
+  assert.deepEqual(await card(page).locator('pre').allInnerTexts(), ['written later', 'written offline']);
+  assert.equal(await card(page).locator('.state').count(), 0, 'the entries prove no conflict');
+
+  await page.getByLabel('Show deleted keys').check();
+  await key(page, deleted).click();
+  await replaced.getByText(/deleted by\s+attic/).waitFor();
+  assert.deepEqual(await card(page).locator('pre').allInnerTexts(), ['written offline']);
+  await assertAccessible(page);
+  await screenshot(page, 'document-replaced');
+
+  await page.setViewportSize({ width: 360, height: 800 });
+  const linesOfWords = await key(page, deleted).evaluate((name) => [...name.childNodes].filter((it) => it.data).map((word) => {
+    const range = document.createRange();
+    range.selectNode(word);
+    return range.getClientRects().length;
+  }));
+  assert.deepEqual(linesOfWords, [1, 1, 1], 'a name wraps only after a slash');
+  assert.equal(await overflow(page), 0);
+  await screenshot(page, 'document-phone');
+  assertCalm(page);
 });

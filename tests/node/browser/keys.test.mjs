@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow }
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, pressSlowly }
   from '../lib/browser.mjs';
 import { addMember, startCluster } from '../lib/cluster.mjs';
 import { callKey, keyPath } from '../lib/kv.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
 
@@ -68,21 +68,74 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await press('Cancel', dialog);
     await page.waitForURL(/shared$/);
     await put('shared', 'theirs');
-    await shows('theirs');
-    await untilDisabled(button('Save'), /This key has changed while/);
+    await press('Save');
+    await card.locator('.conflict').getByText('theirs').waitFor();
     assert.equal(await page.inputValue('#new-value'), 'mine');
+    assert.equal(await stored('shared'), 'theirs');
+    await assertAccessible(page);
     await press('Overwrite it');
     await shows('mine');
     assert.equal(await stored('shared'), 'mine');
   });
 
-  await t.test('the node refuses a deletion that a change has overtaken', async () => {
+  await t.test('a time to live that the key has gained is shown, and kept', async () => {
+    await press('Edit');
+    await page.fill('#new-value', 'mine again');
+    await alder.api('PUT', '/cluster/kv/shared?ttl=7200', { body: 'mine' });
+    await untilEqual(() => page.getByLabel('Time to live').inputValue(), '7200');
+    await press('Save');
+    await card.locator('.conflict').getByText('Expires 2 h').waitFor();
+    await press('Overwrite it');
+    await shows('mine again');
+    await card.getByText('Expires 2 h').waitFor();
+  });
+
+  await t.test('a new key that exists shows the other value, and keeps the draft', async () => {
+    await press('New key');
+    await page.fill('#new-key', 'shared');
+    await page.fill('#new-value', 'new');
+    await press('Save');
+    await card.locator('.conflict').getByText('mine again').waitFor();
+    await refusedOnce(412);
+    await press('Overwrite it');
+    await shows('new');
+  });
+
+  await t.test('what is typed during a slow save stays, and is saved next', async () => {
+    await press('Edit');
+    await page.fill('#new-value', 'one');
+    await pressSlowly(page, 'Save', () => page.fill('#new-value', 'one, two'));
+    await card.locator('[type=submit][aria-busy=false]').waitFor();
+    assert.deepEqual([await stored('shared'), await page.inputValue('#new-value')], ['one', 'one, two']);
+    await press('Save');
+    await shows('one, two');
+  });
+
+  await t.test('a slow save leaves the editor of another key alone', async () => {
+    await press('New key');
+    await page.fill('#new-key', 'slow');
+    await pressSlowly(page, 'Save', async () => {
+      await press('shared');
+      await press('Discard', dialog);
+      await press('Edit');
+      await page.fill('#new-value', 'draft');
+      await page.locator('.notice').last().waitFor({ state: 'detached' });
+    });
+    await page.getByText('The value was saved').waitFor();
+    assert.equal(await page.inputValue('#new-value'), 'draft');
+    await press('slow');
+    await press('Cancel', dialog);
+    await page.waitForURL(/shared$/);
+    await press('Cancel', card);
+    await callKey(alder, 'DELETE', 'slow');
+  });
+
+  await t.test('a deletion that a change has overtaken shows that change', async () => {
     await press('Delete…');
     await put('shared', 'later');
     await press('Delete', dialog);
-    await dialog.getByText('The key has changed or was deleted').waitFor();
-    await refusedOnce(412);
-    await press('Cancel', dialog);
+    await dialog.locator('.conflict').getByText('later').waitFor();
+    await press('Leave it as it is', dialog);
     await shows('later');
     await press('Delete…');
     await press('Delete', dialog);

@@ -158,6 +158,10 @@ export async function assertFirstScreen(page) {
   await until('the first screen fits', async () => !(await outside()).length).catch(async () => assert.deepEqual(await outside(), []));
 }
 
+/** Saves a picture of the window, if SCREENSHOTS names a folder. */
+export const screenshot = (page, name) =>
+  process.env.SCREENSHOTS && page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png` });
+
 /** Headless Chromium has no hidden tabs, so this simulates one. */
 export const setHidden = (page, isHidden) => page.evaluate((value) => {
   Object.defineProperty(document, 'hidden', { value, configurable: true });

@@ -70,12 +70,15 @@ function list(doc, url) {
   const text = url.searchParams.get('prefix') ?? '';
   const prefix = url.searchParams.has('enc') ? Buffer.from(text, 'base64url')
     : Buffer.from(text);
+  const at = prefix.toString('latin1');
+  if (url.searchParams.has('history'))
+    return { json: { items: doc.entries.has(at) ? [{ ...doc.item(at), etag: etagOf(doc, at) }] : [], next: null } };
   const after = url.searchParams.get('cursor');
   const limit = Number(url.searchParams.get('limit') ?? 100);
   // Sorted once: documents of a test may be large.
   const size = doc.entries.size;
   if (doc.sorted?.length !== size) doc.sorted = [...doc.entries.keys()].sort();
-  const found = doc.sorted.filter((k) => k.startsWith(prefix.toString('latin1')) &&
+  const found = doc.sorted.filter((k) => k.startsWith(at) &&
     (after === null || k > Buffer.from(after, 'base64url').toString('latin1')));
   const page = found.slice(0, limit);
   const next = found.length > limit

@@ -82,7 +82,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
  * @property {(isServing?: boolean) => Path<Rest.Cluster>} keyState
- * @property {(filter: Query) => Path<Rest.KeyList>} kvList from the node's own copy
+ * @property {(filter: Query) => Path<Rest.KeyList>} kvList by default from the node's own copy
  * @property {(key: string, options?: Query) => Path<never, Rest.KeyWritten>} kvKey
  * @property {(filter: Query) => string} kvChanges
  * @property {(node: string, filter: Query) => Path<Rest.LogLines>} logsOf '': the serving node
@@ -238,7 +238,7 @@ export const routes = /** @type {Routes} */ ({
   config: () => `${base}/config`,
   sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
   keyState: (isServing) => `${isServing ? 'api/v1' : base}/cluster`,
-  kvList: (filter) => `${base}/cluster/kv${query({ ...filter, consistency: 'local' })}`,
+  kvList: (filter) => `${base}/cluster/kv${query({ consistency: 'local', ...filter })}`,
   kvKey: (key, options = {}) => `${base}/cluster/kv/${part(key)}${query(options)}`,
   kvChanges: (filter) => `${base}/cluster/changes${query(filter)}`,
   logsOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/logs${query(filter)}`,

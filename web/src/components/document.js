@@ -9,23 +9,22 @@ import { asProblem } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
-  deleteKey, docPeers, forgetDoc, loadPolicy, policy,
-  policyProblem, putPolicy, putValue, shareDoc, shownDoc, syncNow,
+  docPeers, forgetDoc, loadPolicy, policy,
+  policyProblem, putPolicy, shareDoc, shownDoc, syncNow,
 } from '../state/documents.js';
 import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { now } from '../state/node.js';
 import { complain, confirmDiscard, go, hrefOf, route, say } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
-import { ask, Button, Copied, copy, CopyButton, Fact, ProblemBox, unavailable, watchInput, withText }
+import { ask, Button, confirmLoss, Copied, copy, CopyButton, Fact, ProblemBox, unavailable, watchInput, withText }
   from './controls.js';
 
-/** @import { Key } from '../lib/documents.js' */
 /** @import { MenuItem } from './controls.js' */
 
 // ---- actions ----------------------------------------------------------------
 
 /** @type {(doc: Rest.Doc) => string} */
-export const docName = (doc) => visible(doc.name) || shortHash(doc.id);
+export const docName = (doc) => visible(doc.name) || `Unnamed document ${shortHash(doc.id)}`;
 
 /** @param {{ doc: Rest.Doc }} props */
 const AboutDoc = ({ doc }) => html`
@@ -57,25 +56,19 @@ async function shareToWrite(doc) {
 }
 
 /** @param {Rest.Doc} doc */
-async function removeDoc(doc) {
-  const sure = await ask({
-    title: 'Remove this document from this node?',
-    confirm: 'Remove',
-    danger: true,
-    body: html`<${AboutDoc} doc=${doc} />
-      <p>All its keys are deleted on this node. Other nodes keep their copies, and this
-        node can join again with a ticket from one of them.</p>`,
-  });
-  if (!sure) return;
-  confirmDiscard.value = null; // unsaved changes go with the document
-  if (route.value.id === doc.id) go('docs'); // its page has nothing left to read
-  try {
+const removeDoc = (doc) => confirmLoss({
+  title: 'Remove this document from this node?',
+  confirm: 'Remove',
+  lost: html`<${AboutDoc} doc=${doc} />
+    <p>All its keys are deleted on this node. Other nodes keep their copies, and this
+      node can join again with a ticket from one of them.</p>`,
+  run: async () => {
+    confirmDiscard.value = null; // unsaved changes go with the document
+    if (route.value.id === doc.id) go('docs'); // its page has nothing left to read
     await forgetDoc(doc);
     say(`${docName(doc)} was removed`);
-  } catch (problem) {
-    complain(problem, `Removing ${docName(doc)}`);
-  }
-}
+  },
+});
 
 /** @type {(doc: Rest.Doc | null) => string} */
 export const whyReadOnly = (doc) => (doc?.shared && whyNotOnConsumer()) ||
@@ -107,32 +100,6 @@ export const docActions = (doc) => [
   },
   ...mainActions(doc),
 ];
-
-// ---- actions on keys --------------------------------------------------------
-
-/** @type {import('./key_value.js').Save} */
-export async function saveValue(entry, body, version) {
-  if (!(body instanceof File ? body.size : body.length)) throw new Error('The value must not be empty.');
-  await putValue(entry, body, version);
-}
-
-/** @param {Key} entry */
-export async function removeKey(entry) {
-  const sure = await ask({
-    title: 'Delete this key?',
-    confirm: 'Delete',
-    danger: true,
-    body: html`<p class="file-name"><strong>${keyText(entry)}</strong></p>
-      <p>The key is deleted on all nodes that have the document.</p>`,
-  });
-  if (!sure) return;
-  try {
-    await deleteKey(entry);
-    say('The key was deleted');
-  } catch (problem) {
-    complain(problem, `Deleting ${keyText(entry)}`);
-  }
-}
 
 // ---- numbers ----------------------------------------------------------------
 

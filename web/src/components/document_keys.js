@@ -4,16 +4,17 @@ import { ago, exact, shortHash, size, visible } from '../lib/format.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
-  authorOf, chooseKey, chosenKey, chosenValue, docPeers, freshKeys, isEditing, keyPrefix, keys,
-  keyVersions, loadValue, setPrefix, shownAuthor, shownDoc, switchKey, valueProblem,
+  authorOf, chooseKey, chosen, chosenKey, docPeers, docStore, freshKeys, isEditing, keyPrefix, keys,
+  newKey, readValue, setPrefix, shownDoc, showsDeleted, switchKey,
 } from '../state/documents.js';
 import { now } from '../state/node.js';
 import { route } from '../state/page.js';
-import { CopyButton, ProblemBox } from './controls.js';
-import { removeKey, saveValue, whyReadOnly } from './document.js';
+import { Button, CopyButton } from './controls.js';
+import { whyReadOnly } from './document.js';
 import { KeyList, Preview } from './key_list.js';
-import { ValueActions, ValueCard, ValueForm, ValueText } from './key_value.js';
-import { Empty } from './page.js';
+import { removeKey, ValueActions, ValueCard, ValueForm, ValueText } from './key_value.js';
+import { Empty, Pending } from './page.js';
+/** @import { Key, Value } from '../lib/documents.js' */
 
 // ---- the list ---------------------------------------------------------------
 
@@ -27,8 +28,8 @@ function Author({ id }) {
 
 /** @type {{ title: string, className: string, cell: (entry: Rest.DocEntry) => unknown }[]} */
 const columns = [
-  { title: 'Value', className: 'preview', cell: ({ held, value, value_b64: bytes, value_omitted: why }) => (held
-    ? html`<${Preview} text=${value} otherwise=${bytes ? 'binary' : why === 'too_large' ? 'large value' : ''} />`
+  { title: 'Value', className: 'preview', cell: ({ held, value, value_b64: bytes, value_omitted: why, size: length }) => (held || !length
+    ? html`<${Preview} text=${value} otherwise=${!length ? 'deleted' : bytes ? 'binary' : why === 'too_large' ? 'large value' : ''} />`
     : html`<span class="state warn">not fetched yet</span>`) },
   { title: 'Size', className: 'num', cell: (entry) => html`<span title=${exact(entry.size)}>${size(entry.size)}</span>` },
   { title: 'Written', className: 'num second', cell: (entry) => ago(entry.timestamp, now.value) },
@@ -38,82 +39,74 @@ const columns = [
 const emptyText = () => (docPeers.value.length && !shownDoc.value?.last_sync
   ? 'This node has no keys of this document, and has not synced it yet.' : 'This document is empty.');
 
+function toggleDeleted() {
+  showsDeleted.value = !showsDeleted.value;
+  keys.firstPage();
+}
+
 export const DocKeys = () => html`
   <${KeyList} title="Keys" list=${keys} prefix=${keyPrefix.value} onPrefix=${setPrefix}
-    chosen=${chosenKey.value?.hash ? chosenKey.value : null} onChoose=${switchKey}
+    chosen=${chosenKey.value === newKey ? null : chosenKey.value} onChoose=${switchKey}
     columns=${columns} fresh=${freshKeys.value}
     empty=${html`<${Empty} icon="keys" title=${emptyText()} />`}
-    actions=${html`<${CopyButton} what="Curl command" label="curl"
+    actions=${html`<label class="check"><input type="checkbox" checked=${showsDeleted.value}
+      onChange=${toggleDeleted} />Show deleted keys</label><${CopyButton} what="Curl command" label="curl"
       text=${curl('GET', routes.docEntries(route.value.id, { prefix: keyPrefix.value }))} />`} />`;
 
 // ---- the value --------------------------------------------------------------
 
-/** @param {{ entry: Partial<Rest.DocEntry> }} props */
-function ValueContent({ entry }) {
-  const problem = valueProblem.value;
-  if (problem?.code === 'doc_value_missing')
-    return html`
-      <div class="note"><p><strong>This value has not been fetched yet.</strong>${' '}
-        ${size(entry.size)}, <code title=${entry.hash}>${shortHash(entry.hash ?? '')}</code></p></div>
-      <div class="action-row"><button type="button" class="button small"
-        onClick=${() => loadValue('30')}>Fetch it now</button></div>`;
-  if (problem?.code === 'doc_key_not_found')
-    return html`<p class="note"><strong>This key was deleted.</strong></p>`;
-  if (problem)
-    return html`<${ProblemBox} problem=${problem} doing="Loading the value"
-      onRetry=${() => loadValue()} />`;
-  if (!chosenValue.value) return html`<p class="muted">Loading…</p>`;
-  return html`<${ValueText} v=${chosenValue.value} name=${entry.key ?? ''} />`;
-}
+/** @typedef {Rest.DocEntry & { content: Value | null }} Entry */
 
-const nearMs = 60_000; // two values so close to each other were meant to be one
-
-/** The last value of each author. */
-function Versions() {
-  const list = keyVersions.value;
-  if (list.length < 2) return null;
-  const isClose = Date.parse(list[0].timestamp) - Date.parse(list[1].timestamp) < nearMs;
-  /** @param {string} author */
-  const show = (author) => {
-    shownAuthor.value = author;
-    loadValue();
+/** `author` selects an entry that has been replaced. @param {{ entry: Entry, author?: string }} props */
+function Content({ entry, author }) {
+  if (entry.content?.bytes.length) return html`<${ValueText} v=${entry.content} name=${entry.key ?? ''} />`;
+  const fetchValue = async () => {
+    if (!(await readValue(route.value.id, entry, { timeout: '30', author })).bytes.length) throw new Error('No node has delivered it.');
+    await chosen.load();
   };
   return html`
-    <section aria-label="History">
-      <h3>History</h3>
-      ${isClose && list[0].hash !== list[1].hash && html`
-        <p class="note"><span class="state warn">Conflict</span> Two nodes wrote different values
-          within a minute. The latest value applies.</p>`}
-      <ol class="versions">${list.map((e, i) => html`
-        <li key=${e.author}><${Author} id=${e.author} />
-          <span class="muted">${ago(e.timestamp, now.value)}, ${size(e.size)}${i === 0 && ', current'}</span>
-          <span class="spring"></span>
-          <button type="button" class="button small"
-            aria-pressed=${String((shownAuthor.value || list[0].author) === e.author)}
-            onClick=${() => show(e.author)}>Show</button></li>`)}</ol>
-    </section>`;
+    <p class="note"><strong>This value has not been fetched yet.</strong>${' '}
+      ${size(entry.size)}, <code title=${entry.hash}>${shortHash(entry.hash)}</code></p>
+    <div><${Button} kind="small" doing="Fetching the value" onClick=${fetchValue}>Fetch it now<//></div>`;
+}
+
+/**
+ * The values of other writers that the current entry hides. An entry does not say which value its writer had
+ * seen, so a concurrent edit cannot be told from an ordinary one.
+ * @param {{ history: Entry[] }} props
+ */
+const Replaced = ({ history }) => history.map((entry, i) => {
+  const newer = history[i - 1];
+  return entry.size > 0 && entry.hash !== history[0].hash && html`
+    <div class="replaced" key=${entry.author}>
+      <p class="hint">Written by <${Author} id=${entry.author} /> ${ago(entry.timestamp, now.value)}, and${' '}
+        ${newer.size ? 'replaced' : 'deleted'} by <${Author} id=${newer.author} /> ${ago(newer.timestamp, now.value)}:</p>
+      <${Content} entry=${entry} author=${entry.author} />
+    </div>`;
+});
+
+/** @param {{ entry: Key | null }} props `entry` is null for a new key */
+function ChosenValue({ entry }) {
+  const store = docStore(route.value.id);
+  const history = chosen.items.value;
+  const problem = chosen.problem.value;
+  const value = history?.[0]?.content;
+  if (!entry || isEditing.value)
+    return html`<${ValueForm} store=${store} entry=${entry} value=${entry && value} prefix=${keyPrefix.value}
+      onDone=${(/** @type {Key} */ saved) => chooseKey(saved ?? entry)} />`;
+  if (!history || problem) return html`<${Pending} of=${{ problem, reload: chosen.load }} what="the value" />`;
+  return html`
+    ${value ? html`
+      <${ValueActions} entry=${entry} path=${routes.docEntry(route.value.id, entry)} why=${whyReadOnly(shownDoc.value)}
+        onEdit=${() => { isEditing.value = true; }} onDelete=${() => removeKey(store, entry, value, () => switchKey(null))} />
+      <${Content} entry=${history[0]} />` : html`<p class="note"><strong>This key was deleted.</strong></p>`}
+    <${Replaced} history=${history} />`;
 }
 
 export function DocValue() {
-  const chosen = chosenKey.value;
-  if (!chosen) return null;
-  const entry = chosen.hash ? chosen : null;
-  const cancel = () => {
-    if (!entry) return chooseKey(null);
-    isEditing.value = false;
-    return loadValue();
-  };
-  // Without the version of the current value, a write could replace a change unnoticed.
-  const whyNoEdit = chosenValue.value ? '' : 'The current value has not been loaded.';
-  return html`
-    <${ValueCard} entry=${entry} isEditing=${isEditing.value} onClose=${() => switchKey(null)}>
-      ${isEditing.value || !entry ? html`
-        <${ValueForm} key=${entry?.hash ?? ''} entry=${entry} value=${chosenValue.value}
-          prefix=${keyPrefix.value} onSave=${saveValue} onCancel=${cancel} />` : html`
-        <${ValueActions} entry=${entry} path=${routes.docEntry(route.value.id, entry)}
-          why=${whyReadOnly(shownDoc.value)} whyNoEdit=${whyNoEdit}
-          onEdit=${() => { isEditing.value = true; }} onDelete=${() => removeKey(entry)} />
-        <${ValueContent} entry=${entry} />
-        <${Versions} />`}
+  const entry = chosenKey.value === newKey ? null : chosenKey.value;
+  return chosenKey.value && html`
+    <${ValueCard} entry=${entry} isEditing=${!entry || isEditing.value} onClose=${() => switchKey(null)}>
+      <${ChosenValue} key=${!entry} entry=${entry} />
     <//>`;
 }

@@ -42,6 +42,9 @@ function moveBetween(event) {
   next.focus();
 }
 
+/** A key's name, which wraps after its slashes. @param {{ of: Key }} props */
+export const KeyName = ({ of }) => keyText(of).split(/(?<=\/)/).map((part) => html`${part}<wbr />`);
+
 /** The beginning of a value on one line, or a word for a value that has no text. @param {{ text?: string | null, otherwise: string }} props */
 export const Preview = ({ text, otherwise }) => (text == null ? html`<span class="muted">${otherwise}</span>`
   : html`<code>${visible(text.slice(0, 120).replace(/\s+/g, ' '))}</code>`);
@@ -105,7 +108,7 @@ export function KeyList({ list, prefix, onPrefix, chosen, onChoose, columns, fre
       <tr key=${id} data-key=${id} class=${`${i === at ? 'selected' : ''} ${fresh?.has(id) ? 'fresh' : ''}`}>
         <th scope="row"><button type="button" class="link-button key-name"
           aria-pressed=${String(i === at)} tabindex=${i === Math.max(0, at) ? 0 : -1}
-          onClick=${() => onChoose(item)}>${keyText(item)}</button></th>
+          onClick=${() => onChoose(item)}><${KeyName} of=${item} /></button></th>
         ${columns.map(({ className, cell }) => html`<td class=${className}>${cell(item)}</td>`)}
       </tr>`;
   };

@@ -1,18 +1,19 @@
 // The viewer and the editor of a value, for consistent keys and for documents.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { hexLines, indented, keyBase64, keyText, readable, textOf } from '../lib/documents.js';
+import { describeValue, hexLines, indented, keyBase64, keyText, readable, textOf } from '../lib/documents.js';
 import { exact, size } from '../lib/format.js';
 import { coloured, faultOf, syntaxOf } from '../lib/syntax.js';
 import { Problem, asProblem } from '../api/client.js';
+import { newGuard } from '../state/conflicts.js';
 import { curl } from '../state/curl.js';
 import { shownBytes } from '../state/documents.js';
 import { lostAt } from '../state/events.js';
-import { confirmDiscard, say } from '../state/page.js';
-import { Button, confirmLoss, CopyButton, elementsOf, Field, FormErrorText, withText } from './controls.js';
+import { complain, confirmDiscard, say } from '../state/page.js';
+import { Button, confirmLoss, CopyButton, elementsOf, Field, FormErrorText, watchInput, withText } from './controls.js';
+import { KeyName } from './key_list.js';
 
-/** @import { Key } from '../lib/documents.js' */
-/** @import { Value } from '../state/documents.js' */
+/** @import { Key, Store, Value } from '../lib/documents.js' */
 /** @import { FormError } from './controls.js' */
 
 // ---- reading ----------------------------------------------------------------
@@ -95,14 +96,12 @@ const fileName = (entry) =>
   (keyText(entry).split('/').pop() ?? '').replace(/[^\w.-]+/g, '_').replace(/^\.+/, '') || 'value';
 
 /**
- * `why` is the reason that the key cannot be changed, and `whyNoEdit` applies to Edit alone. `path`
- * is the URL of the value, if it has one.
- * @param {{ entry: Key, path?: string, why: string, whyNoEdit?: string, onEdit: () => void,
- *   onDelete: () => void }} props
+ * `why` is the reason that the key cannot be changed. `path` is the URL of the value, if it has one.
+ * @param {{ entry: Key, path?: string, why: string, onEdit: () => void, onDelete: () => void }} props
  */
-export const ValueActions = ({ entry, path, why, whyNoEdit, onEdit, onDelete }) => html`
+export const ValueActions = ({ entry, path, why, onEdit, onDelete }) => html`
   <div class="action-row">
-    <${Button} kind="small" icon="edit" scope="docs:write" why=${why || whyNoEdit} onClick=${onEdit}>Edit<//>
+    <${Button} kind="small" icon="edit" scope="docs:write" why=${why} onClick=${onEdit}>Edit<//>
     <${Button} kind="small" icon="trash" scope="docs:write" why=${why} onClick=${onDelete}>Delete…<//>
     ${path && html`
       <${Button} kind="small" icon="download" download=${fileName(entry)} href=${path}>Download<//>
@@ -136,7 +135,7 @@ export function ValueCard({ entry, isEditing, onClose, children }) {
   return html`
     <section class="card value-card" ref=${card} aria-labelledby="value-title">
       <div class="card-head">
-        <h2 class="file-name" id="value-title" tabindex="-1">${entry ? keyText(entry) : 'New key'}</h2>
+        <h2 class="file-name" id="value-title" tabindex="-1">${entry ? html`<${KeyName} of=${entry} />` : 'New key'}</h2>
         <${Button} kind="small" onClick=${close}>Close<//>
       </div>
       ${children}
@@ -158,7 +157,8 @@ function editable(v) {
 
 /** Why `editable()` refuses a value. @type {(value: Value | null) => string} */
 function whyNotEditable(v) {
-  if (!v || v.total > v.bytes.length) return 'This value is too long to edit.';
+  if (!v?.bytes.length) return 'This value has not been fetched yet.';
+  if (v.total > v.bytes.length) return 'This value is too long to edit.';
   return textOf(v.bytes) == null || v.bytes.includes(0) ? 'This value is binary.'
     : 'This text contains carriage returns (as in CRLF line endings), which the editor would remove.';
 }
@@ -167,34 +167,58 @@ const askToDiscard = () => confirmLoss({
   title: 'Discard your changes?', confirm: 'Discard', lost: 'Your changes to this key have not been saved.',
 });
 
-const overtaken = 'This key has changed while you were editing.';
+/** The part of a guarded change that saving and deleting share. @type {(store: Store, key: Key, shown: Value | null) => Omit<import('../state/conflicts.js').Change<Value, unknown>, 'write'>} */
+const changeOf = (store, key, shown) => ({
+  what: `The key ${keyText(key)}`, shown, read: () => store.read(key, shown), etagOf: (it) => it.version, describe: describeValue,
+});
 
 /**
- * Writes `body` if the key still has `version`, or does not exist if there is no version.
- * @typedef {(key: Key, body: File | Uint8Array, version?: string) => Promise<void>} Save
+ * The `run` of a dialog that deletes a key whose value was `shown`. `more` overrides parts of the change.
+ * @type {(store: Store, key: Key, shown: Value, guard: import('../state/conflicts.js').Guard, more?: object) => Promise<unknown>}
  */
+export const deleteGuarded = (store, key, shown, guard, more) =>
+  guard({ ...changeOf(store, key, shown), wanted: '', write: (condition) => store.remove(key, condition), ...more });
+
+/** @type {(store: Store, key: Key, shown: Value, onDeleted: () => void) => Promise<unknown>} */
+export const removeKey = (store, key, shown, onDeleted) => confirmLoss({
+  title: 'Delete this key?',
+  confirm: 'Delete',
+  lost: html`The key <strong class="file-name">${keyText(key)}</strong> and its value are deleted on all nodes.`,
+  run: async (answer, form, guard) => {
+    await deleteGuarded(store, key, shown, guard);
+    onDeleted();
+    say('The key was deleted');
+  },
+});
 
 /**
- * `entry` is null for a new key. `value` is the key's current value, which may change while the form
- * is open. `children` are more fields, and `hasMoreChanges` says that one of them was changed.
- * @param {{ entry: Key | null, value: Value | null, prefix: string, why?: string, onSave: Save,
- *   onCancel: () => void, hasMoreChanges?: boolean, children?: unknown }} props
+ * `entry` is null for a new key. `value` is the key's current value; a save depends on the one that the form opened with.
+ * `onSaved` may reload the key. `onDone` closes the form, and gets the key after a save. It does not run
+ * if the user has continued to type, or has left the form.
+ * @param {{ store: Store, entry: Key | null, value: Value | null, prefix?: string, why?: string, hasTtl?: boolean,
+ *   onSaved?: () => unknown, onDone: (key?: Key) => void }} props
  */
-export function ValueForm({ entry, value, prefix, why, onSave, onCancel, hasMoreChanges, children }) {
-  const [start] = useState(value); // the value that is replaced
+export function ValueForm({ store, entry, value, prefix = '', why, hasTtl, onSaved, onDone }) {
+  const form = useRef(/** @type {HTMLFormElement | null} */ (null));
+  const [guard] = useState(newGuard);
+  const [start] = useState(value);
   const old = entry ? editable(start) : '';
-  const [startName] = useState(prefix);
   const [name, setName] = useState(prefix);
   const [text, setText] = useState(old ?? '');
+  const [typedTtl, setTtl] = useState(/** @type {string | null} */ (null));
   const [file, setFile] = useState(/** @type {File | null} */ (null));
   const [error, setError] = useState(/** @type {FormError | null} */ (null));
   const [isBusy, setBusy] = useState(false);
   const fault = useFault(entry ? entry.key ?? '' : name, text);
-  const isOvertaken = !isBusy && value?.version !== start?.version;
-  // A binary value is written back unchanged, so that the other fields can be edited.
-  const kept = children && start?.total === start?.bytes.length ? start?.bytes : null;
+  // An untouched field follows the key, so that overwriting a value keeps another writer's time to live.
+  const ttl = typedTtl ?? String((value ?? start)?.ttl ?? '');
+  // A binary value is written back unchanged, so that its time to live can be edited.
+  const kept = hasTtl ? start?.bytes : null;
   const body = file ?? (old == null ? kept : new TextEncoder().encode(text));
-  const isChanged = hasMoreChanges || file != null || text !== (old ?? '') || name !== startName;
+  const draft = JSON.stringify([name, text, typedTtl, file?.name]);
+  const [savedDraft, setSavedDraft] = useState(draft);
+  const isChanged = draft !== savedDraft;
+  const conflict = error?.conflict;
   useLayoutEffect(() => {
     confirmDiscard.value = isChanged ? askToDiscard : null;
     return () => { confirmDiscard.value = null; };
@@ -206,61 +230,68 @@ export function ValueForm({ entry, value, prefix, why, onSave, onCancel, hasMore
 
   /** @param {{ currentTarget: HTMLInputElement }} event */
   const chooseFile = ({ currentTarget }) => setFile(currentTarget.files?.[0] ?? null);
-  /** @param {string} [version] */
-  const save = async (version) => {
+  /** @param {Key} [key] */
+  const close = (key) => {
+    confirmDiscard.value = null; // `onDone` may change the address
+    onDone(key);
+  };
+  /** @param {Event} event */
+  const save = async (event) => {
+    event.preventDefault();
     if (isBusy || !body) return undefined;
     if (!entry && !name) return setError({ message: 'Enter a key.' });
+    const key = entry ?? { key: name };
+    const isAsSent = watchInput(form.current);
     setBusy(true);
     setError(null);
     try {
-      await onSave(entry ?? { key: name }, body, version);
-      return say('The value was saved');
+      await guard({
+        ...changeOf(store, key, start),
+        wanted: body instanceof File || old == null ? undefined : describeValue({ bytes: body, total: body.length, version: '', ttl: Number(ttl) }),
+        write: (condition) => store.put(key, body, condition, ttl.trim()),
+      });
+      await onSaved?.();
+      say('The value was saved');
+      setSavedDraft(draft);
+      if (isAsSent()) close(key);
     } catch (thrown) {
-      const problem = asProblem(thrown);
-      if (problem.code !== 'precondition_failed') setError(problem);
-      else setError(entry ? { message: overtaken, hint: 'Check its current value.' }
-        : { message: 'This key already exists. Select it in the list.' });
+      if (form.current) setError(asProblem(thrown));
+      else complain(thrown, `Saving ${keyText(key)}`);
     }
     return setBusy(false);
   };
   /** @param {Event} event */
-  const submit = (event) => {
-    event.preventDefault();
-    save(start?.version);
+  const overwrite = (event) => {
+    conflict?.accept();
+    return save(event);
   };
-  /** @param {(text: string) => void} set */
-  const typed = (set) => withText((it) => {
-    set(it);
-    setError(null);
-  });
   const whyNoSave = why || (body ? '' : 'Choose a file first.');
 
+  // A conflict stays while the user merges the other value into the draft.
   return html`
-    <form class="value-form" onSubmit=${submit} novalidate>
+    <form class="value-form" ref=${form} onSubmit=${save} onInput=${() => conflict || setError(null)} novalidate>
       ${!entry && html`<${Field} label="Key" id="new-key" placeholder="config/name" value=${name}
-        onInput=${typed(setName)} />`}
+        onInput=${withText((it) => { setName(it); setError(null); })} />`}
       ${old == null ? html`
         <p class="note">${whyNotEditable(start)} You can replace it with a file.</p>`
         : !file && html`
-        <${Field} label="Value" id="new-value" rows="10" value=${text} onInput=${typed(setText)} />
+        <${Field} label="Value" id="new-value" rows="10" value=${text} onInput=${withText(setText)} />
         ${text && fault && html`<p class="muted" role="status">${fault}</p>`}
         ${readable(text) !== text && html`<p class="muted">The text contains characters
           that are invisible or change the direction of writing.</p>`}`}
       ${file && html`<p class="note file-name">${keyText({ key: file.name })}, ${size(file.size)}</p>`}
-      ${children}
+      ${hasTtl && html`<${Field} label="Time to live, in seconds" inputmode="decimal" placeholder="never expires"
+        hint="The key is deleted after this time, unless it is saved or renewed again."
+        value=${ttl} onInput=${withText(setTtl)} />`}
       <div class="action-row">
-        <${Button} type="submit" kind="primary" why=${isOvertaken ? overtaken : whyNoSave}
-          aria-busy=${isBusy}>Save<//>
-        <${Button} onClick=${onCancel}>Cancel<//>
+        <${Button} type="submit" kind="primary" why=${whyNoSave} aria-busy=${isBusy}>Save<//>
+        <${Button} onClick=${() => close()}>Cancel<//>
         <span class="button file-button">From a file…
           <input type="file" aria-label="Value from a file" onChange=${chooseFile} /></span>
       </div>
-      ${isOvertaken ? html`
-        <p class="note warn" role="alert">${overtaken} ${
-          value ? 'Its value is now:' : 'The key no longer exists.'}</p>
-        ${value && html`<${ValueText} v=${value} name=${entry?.key ?? ''} />`}
-        <div><${Button} kind="danger" why=${whyNoSave} onClick=${() => save(value?.version)}>
-          ${value ? 'Overwrite it' : 'Create it again'}<//></div>`
-        : html`<${FormErrorText} error=${error} />`}
+      <${FormErrorText} error=${error} />
+      ${conflict && html`<div class="action-row">
+        <${Button} kind="danger" why=${whyNoSave} onClick=${overwrite}>${conflict.now ? 'Overwrite it' : 'Create it again'}<//>
+        <${Button} onClick=${() => close()}>Discard my changes<//></div>`}
     </form>`;
 }

@@ -1,8 +1,23 @@
 // Keys and values of documents as text for people. Both are any bytes: the REST
 // interface has `key` for a key that is text, and `key_b64` for any other key.
-import { numberText, size, visible } from './format.js';
+import { duration, numberText, size, visible } from './format.js';
 
 /** @typedef {Rest.DocKeyName} Key */
+
+/**
+ * `bytes` are the first of the value's `total` bytes, and none if the node has not fetched it. `version` is the
+ * ETag, and `ttl` the time to live in seconds.
+ * @typedef {{ bytes: Uint8Array, total: number, version: string, ttl?: number | null }} Value
+ */
+
+/**
+ * The consistent keys, or the keys of one document. `read` gives null for an absent key, and may give `known` if
+ * that is current. `condition` holds request headers.
+ * @typedef {object} Store
+ * @property {(key: Key, known?: Value | null) => Promise<Value | null>} read
+ * @property {(key: Key, body: File | Uint8Array, condition: Record<string, string>, ttl?: string) => Promise<unknown>} put
+ * @property {(key: Key, condition: Record<string, string>) => Promise<unknown>} remove
+ */
 
 // ---- keys -------------------------------------------------------------------
 
@@ -69,6 +84,14 @@ export function textOf(bytes) {
     return null;
   }
 }
+
+/** @type {(ttl: number | null | undefined) => string} */
+export const expiryText = (ttl) => (ttl ? `Expires ${duration(ttl)} after its latest write or renewal.` : '');
+
+/** A value as a conflict shows it. Values that have no text differ by their versions. @param {Value} value */
+export const describeValue = ({ bytes, total, version, ttl }) => [
+  total ? (total === bytes.length && textOf(bytes)) || `${size(total)} of data, version ${version}` : '(empty)',
+  expiryText(ttl)].filter(Boolean).join('\n');
 
 /**
  * visible() for text of several lines: line ends and tabs stay.

@@ -8,7 +8,7 @@ import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
   addDoc, docProblem, docs, docsProblem, forgetShownDoc, isDocsCut, listenToDoc, loadDoc,
-  loadDocs, shownDoc, switchKey, watchDoc, watchDocs,
+  loadDocs, newKey, shownDoc, switchKey, watchDoc, watchDocs,
 } from '../state/documents.js';
 import { isInCluster, now } from '../state/node.js';
 import { go, hrefOf, route, say } from '../state/page.js';
@@ -55,9 +55,10 @@ const openDocForm = (isJoin) => ask({
   body: html`
     ${isJoin && html`<${Field} label="Ticket" id="doc-ticket" name="ticket" placeholder="doc…" required
       hint="Copy the ticket from the document’s page on another node." />`}
-    <${Field} label="Name on this node" id="doc-name" name="name" placeholder="notes" required=${!isJoin} />`,
-  run: async ({ name, ticket = '' }) => {
-    const doc = await addDoc({ name: name.trim(), ticket: ticket.trim() });
+    <${Field} label="Name on this node" id="doc-name" name="name" placeholder="notes" required
+      pattern=".*\\S.*" title="Enter a name." />`,
+  run: async ({ name, ticket }) => {
+    const doc = await addDoc({ name: name.trim(), ...isJoin && { ticket: ticket.trim() } });
     say(`${docName(doc)} was added`);
     go('docs', doc.id);
   },
@@ -102,7 +103,7 @@ function OneDoc() {
     <${Page} title=${doc ? docName(doc) : 'Document'} about=${doc && kindOf(doc)}
       back=${{ href: hrefOf('docs'), title: 'All documents' }}
       actions=${html`<${Button} kind="primary" icon="plus" scope="docs:write" why=${whyReadOnly(doc)}
-        onClick=${() => switchKey({})}>New key<//>`}>
+        onClick=${() => switchKey(newKey)}>New key<//>`}>
       ${doc && !docProblem.value ? html`<${DocFacts} d=${doc} />`
         : html`<${Pending} of=${{ problem: docProblem.value, reload: loadDoc }} what="the document" />`}
       <div class="key-browser">

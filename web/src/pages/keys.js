@@ -1,97 +1,47 @@
 // Keys: the consistent keys of the cluster, and its locks. Documents are in documents.js.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { keyText } from '../lib/documents.js';
+import { describeValue, expiryText } from '../lib/documents.js';
 import { duration, size, visible } from '../lib/format.js';
 import { routes } from '../api/routes.js';
 import {
-  deleteKey, followKeys, keys, lockPrefix, locks, oneKey, prefix, putKey, showsOwnKeys, useKeyState,
+  followKeys, keys, keyStore, lockPrefix, locks, oneKey, prefix, showsOwnKeys, useKeyState,
   valueOf, whyNotKey, whyNoWrite,
 } from '../state/keys.js';
 import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
-import { confirmDiscard, go, hrefOf, route, say } from '../state/page.js';
-import { Button, Command, confirmLoss, Field, Pager, withCode, withText } from '../components/controls.js';
+import { go, hrefOf, route, say } from '../state/page.js';
+import { Button, Command, confirmLoss, Pager, withCode } from '../components/controls.js';
 import { KeyList, KeysPage, Preview } from '../components/key_list.js';
-import { ValueActions, ValueCard, ValueForm, ValueText } from '../components/key_value.js';
+import { deleteGuarded, removeKey, ValueActions, ValueCard, ValueForm, ValueText } from '../components/key_value.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
 
-/** @import { Save } from '../components/key_value.js' */
+/** @import { Key, Value } from '../lib/documents.js' */
 
 /** @param {Rest.Key} item */
 const ttlText = ({ ttl_s: ttl }) => (ttl ? duration(ttl) : '–');
 
 // ---- one key ----------------------------------------------------------------
 
-const mostBytes = 64 * 1024;
-
-/**
- * `name` is '' for a new key.
- * @param {{ name: string, item?: Rest.Key, why: string, onDone: (name?: string) => unknown }} props
- */
-function KeyForm({ name, item, why, onDone }) {
-  const [startTtl] = useState(String(item?.ttl_s ?? ''));
-  const [ttl, setTtl] = useState(startTtl);
-  /** @param {string} [key] */
-  const finish = (key) => {
-    confirmDiscard.value = null; // `onDone` may change the address
-    return onDone(key);
-  };
-  /** @type {Save} */
-  const save = async ({ key = '' }, body, version) => {
-    const seconds = ttl.trim();
-    if (whyNotKey(key)) throw new Error(whyNotKey(key));
-    if (new Blob([/** @type {BlobPart} */ (body)]).size > mostBytes)
-      throw new Error(`A value must not exceed ${size(mostBytes)}.`);
-    if (seconds && !(Number(seconds) >= 1 && Number(seconds) <= 86_400))
-      throw new Error('The time to live must be a number from 1 to 86400.');
-    await putKey(key, body, { version, ttl: seconds });
-    await finish(key);
-  };
-  return html`
-    <${ValueForm} entry=${name ? { key: name } : null} value=${item ? valueOf(item) : null}
-      prefix=${prefix.value} why=${why} onSave=${save} onCancel=${() => finish()}
-      hasMoreChanges=${ttl !== startTtl}>
-      <${Field} label="Time to live, in seconds" inputmode="decimal" placeholder="never expires"
-        hint="The key is deleted after this time, unless it is saved or renewed again."
-        value=${ttl} onInput=${withText(setTtl)} />
-    <//>`;
-}
-
-/** @param {Rest.Key} item */
-const removeKey = (item) => confirmLoss({
-  title: 'Delete this key?',
-  confirm: 'Delete',
-  lost: html`The key <strong class="file-name">${keyText(item)}</strong> and its value are deleted
-    on all nodes. This cannot be undone.`,
-  run: async () => {
-    await deleteKey(item);
-    go('keys');
-    say('The key was deleted');
-  },
-});
-
 /** @param {{ name: string, one: ReturnType<typeof oneKey>, why: string }} props */
 function ChosenKey({ name, one, why }) {
   const [isEditing, setEditing] = useState(false);
   const entry = { key: name };
   const item = one.items.value?.[0];
-  const done = async () => {
-    await one.load();
-    setEditing(false);
-  };
+  const value = item ? valueOf(item) : null;
   const content = () => {
-    if (isEditing) return html`<${KeyForm} name=${name} item=${item} why=${why} onDone=${done} />`;
+    if (isEditing)
+      return html`<${ValueForm} store=${keyStore} entry=${entry} value=${value} why=${why} hasTtl
+        onSaved=${one.load} onDone=${() => setEditing(false)} />`;
     if (!one.items.value)
       return html`<${Pending} of=${{ problem: one.problem.value, reload: one.load }} what="the value" />`;
-    if (!item) return html`<p class="note">This key does not exist. It may have been deleted, or have expired.</p>`;
+    if (!value) return html`<p class="note">This key does not exist. It may have been deleted, or have expired.</p>`;
     return html`
       <${ValueActions} entry=${entry} why=${whyNotKey(name) || why}
         path=${!/^\.\.?$/.test(name) && routes.kvKey(name, { consistency: 'local' })}
-        onEdit=${() => setEditing(true)} onDelete=${() => removeKey(item)} />
-      <${ValueText} v=${valueOf(item)} name=${name} />
-      <p class="hint">Revision ${item.revision}.${item.ttl_s &&
-        ` Expires ${ttlText(item)} after its latest write or renewal.`}</p>`;
+        onEdit=${() => setEditing(true)} onDelete=${() => removeKey(keyStore, entry, value, () => go('keys'))} />
+      <${ValueText} v=${value} name=${name} />
+      <p class="hint">Revision ${item?.revision}. ${expiryText(value.ttl)}</p>`;
   };
   return html`<${ValueCard} entry=${entry} isEditing=${isEditing} onClose=${() => go('keys')}>${content()}<//>`;
 }
@@ -144,8 +94,8 @@ function AllKeys({ why }) {
       ${name && html`<${ChosenKey} key=${name} name=${name} one=${one} why=${why} />`}
       ${part === 'new' && !whyNot('docs:write') && html`
         <${ValueCard} entry=${null} isEditing onClose=${() => go('keys')}>
-          <${KeyForm} name="" why=${why}
-            onDone=${(/** @type {string} */ key) => go('keys', key && 'key', key)} />
+          <${ValueForm} store=${keyStore} prefix=${prefix.value} why=${why} hasTtl
+            onDone=${(/** @type {Key} */ it) => go('keys', it && 'key', it?.key)} />
         <//>`}
     </div>`;
 }
@@ -176,8 +126,11 @@ const releaseLock = (item) => confirmLoss({
   confirm: 'Release',
   lost: `Another process can acquire the lock immediately. The current holder is stopped only when it
     next renews the lock, so both may run at the same time.`,
-  run: async () => {
-    await deleteKey(item);
+  run: async (answer, form, guard) => {
+    // Two holders may write the same text, so the revision identifies the holder.
+    await deleteGuarded(keyStore, item, valueOf(item), guard, {
+      what: `The lock ${lockName(item)}`, describe: (/** @type {Value} */ it) => `${describeValue(it)}\nRevision ${JSON.parse(it.version)}`,
+    });
     say('The lock was released');
   },
 });

@@ -1,7 +1,7 @@
 // The documents of this node. Most of this is about the one document that the
 // address names: its numbers, keys, chosen value, policy and events.
 import { signal } from '@preact/signals';
-import { Problem, asProblem, call, callBytes, callVersion, find, hint } from '../api/client.js';
+import { asProblem, call, callBytes, callVersion, find, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { isSameKey, keyBase64 } from '../lib/documents.js';
 import { pager, poll } from './loading.js';
@@ -11,7 +11,8 @@ import { nameOf } from './peers.js';
 import { followStream } from './stream.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Share } from '../lib/share.js' */
-/** @import { Key } from '../lib/documents.js' */
+/** @import { Problem } from '../api/client.js' */
+/** @import { Key, Store, Value } from '../lib/documents.js' */
 
 // ---- the list ---------------------------------------------------------------
 
@@ -40,13 +41,11 @@ export const watchDocs = polledDocs.watch;
 export const docsChanged = polledDocs.changed;
 
 /**
- * Creates a document, or joins the one of a ticket.
- * @type {(fields: { name: string, ticket: string }) => Promise<Rest.Doc>}
+ * Creates a document, or joins one if `fields` has a ticket.
+ * @type {(fields: { name: string, ticket?: string }) => Promise<Rest.Doc>}
  */
-export async function addDoc({ name, ticket }) {
-  const doc = ticket
-    ? await call('POST', routes.docJoin(), { ticket, ...(name && { name }) })
-    : await call('POST', routes.docs(), { name });
+export async function addDoc(fields) {
+  const doc = await call('POST', 'ticket' in fields ? routes.docJoin() : routes.docs(), fields);
   loadDocs();
   return doc;
 }
@@ -153,6 +152,7 @@ export function forgetShownDoc() {
   docPeers.value = [];
   policy.value = null;
   keyPrefix.value = '';
+  showsDeleted.value = false;
   seenAuthors.clear();
   keys.forget();
   chooseKey(null);
@@ -175,6 +175,7 @@ export async function syncNow() {
 const keysPerPage = 200;
 
 export const keyPrefix = signal('');
+export const showsDeleted = signal(false);
 
 /**
  * Reads one page. An empty page is skipped: there may be keys on the next one.
@@ -183,7 +184,7 @@ export const keyPrefix = signal('');
 async function readKeys(cursor) {
   const id = idOn('docs');
   if (!id) return { items: [], next: null };
-  const filter = { limit: keysPerPage, prefix: keyPrefix.value, values: 'true' };
+  const filter = { limit: keysPerPage, prefix: keyPrefix.value, values: 'true', deleted: showsDeleted.value ? 'true' : '' };
   /** @param {string} from */
   const read = (from) => call('GET', routes.docEntries(id, { ...filter, cursor: from }));
   let page = await read(cursor);
@@ -242,119 +243,73 @@ export async function putPolicy(value) {
 
 export const shownBytes = 64 * 1024; // of a value at most
 
-/** @typedef {Awaited<ReturnType<typeof callBytes>>} Value */
-
-/** @type {Signal<Partial<Rest.DocEntry> | null>} */
-export const chosenKey = signal(null); // {}: a key that is being added
-/** @type {Signal<Value | null>} */
-export const chosenValue = signal(null);
-/** @type {Signal<Problem | null>} */
-export const valueProblem = signal(null);
+/** Stands for a key that is being added. @type {Key} */
+export const newKey = {};
+/** @type {Signal<Key | null>} */
+export const chosenKey = signal(null);
 export const isEditing = signal(false);
-export const shownAuthor = signal(''); // whose value is shown; '': the newest
 
-let valueRequest = 0;
+const mostEntries = 32; // of one key
 
-/** @param {string} timeout seconds to wait for a value that is not here yet */
-export async function loadValue(timeout = '0') {
-  if (!idOn('docs')) return;
-  const mine = ++valueRequest;
-  const author = shownAuthor.value;
-  const path = routes.docEntry(route.value.id, chosenKey.value ?? {}, { timeout, author });
-  try {
-    const answer = await callBytes(path, shownBytes);
-    if (mine !== valueRequest) return;
-    chosenValue.value = answer;
-    valueProblem.value = null;
-  } catch (error) {
-    if (mine !== valueRequest) return;
-    chosenValue.value = null;
-    valueProblem.value = asProblem(error);
-  }
-}
+/** Each author's latest entry of a key, beginning with the one that applies. @type {(id: string, key: Key) => Promise<Rest.DocEntry[]>} */
+const readHistory = async (id, key) => (await call('GET',
+  routes.docEntries(id, { prefix: keyBase64(key), enc: 'base64url', history: 'true', limit: mostEntries }))).items;
 
-// ---- who wrote it -----------------------------------------------------------
+/**
+ * Gives a value without bytes if the node lacks it after `timeout` seconds. Only an entry that has been
+ * replaced needs `author`.
+ * @type {(id: string, entry: Rest.DocEntry, options: { timeout: string, author?: string }) => Promise<Value>}
+ */
+export const readValue = async (id, entry, options) =>
+  ((entry.held || options.timeout !== '0') &&
+    await find(callBytes(routes.docEntry(id, entry, options), shownBytes), 'doc_value_missing', 'doc_key_not_found')) ||
+  { bytes: new Uint8Array(), total: entry.size, version: entry.etag ?? '' };
 
-// A document keeps the last value that each author gave a key; the newest one counts.
+/** The history of the chosen key. Each entry but a deletion has its `content`. */
+export const chosen = pager(async () => {
+  const id = idOn('docs');
+  const key = chosenKey.value;
+  const history = id && key && key !== newKey ? await readHistory(id, key) : [];
+  await identifyAuthors(id, history);
+  const items = await Promise.all(history.map(async (entry, i) =>
+    ({ ...entry, content: entry.size ? await readValue(id, entry, { timeout: '0', author: i ? entry.author : '' }) : null })));
+  return { items, next: null };
+});
 
-/** Of the chosen key, the newest first. @type {Signal<Rest.DocEntry[]>} */
-export const keyVersions = signal([]);
-
-/** @param {Partial<Rest.DocEntry>} entry */
-async function loadVersions(entry) {
-  if (!idOn('docs')) return;
-  const authors = new Set([entry.author ?? '', ...(keys.items.value ?? []).map((e) => e.author),
-    ...ownAuthors.value, ...nodeOfAuthor.value.keys()]);
-  const prefix = entry.key ?? '';
-  // A part of the history would show an old value as the current one.
-  const found = !prefix ? [] : await hint(Promise.all([...authors].filter(Boolean).slice(0, mostAuthors)
-    .map(async (author) => (await find(call('GET', routes.docEntries(route.value.id, { prefix, author, limit: 1 })),
-      'author_not_found'))?.items ?? []))) ?? [];
-  // The entries of an author include those of its auxiliary authors, so two requests can return the same one.
-  const byAuthor = new Map(found.flat().filter((e) => isSameKey(e, entry)).map((e) => [e.author, e]));
-  await identifyAuthors(idOn('docs'), [...byAuthor.values()]);
-  if (!isSameKey(chosenKey.value ?? {}, entry)) return;
-  keyVersions.value = [...byAuthor.values()].sort((a, b) => b.timestamp.localeCompare(a.timestamp));
-}
-
-/** @param {Partial<Rest.DocEntry> | null} entry */
+/** @param {Key | null} entry */
 export function chooseKey(entry) {
-  valueRequest++;
-  shownAuthor.value = '';
+  chosen.forget();
   chosenKey.value = entry;
-  chosenValue.value = null;
-  valueProblem.value = null;
-  isEditing.value = entry != null && entry.hash == null;
-  keyVersions.value = [];
-  if (!entry?.hash) return;
-  loadValue();
-  loadVersions(entry);
+  isEditing.value = false;
+  chosen.load();
 }
 
 /**
  * Chooses a key, unless the user wants to keep unsaved changes.
- * @param {Partial<Rest.DocEntry> | null} entry
+ * @param {Key | null} entry
  */
 export async function switchKey(entry) {
-  if (entry && !entry.hash && chosenKey.value && !chosenKey.value.hash) return; // "New key" is already open
+  if (entry === newKey && chosenKey.value === newKey) return;
   if (!confirmDiscard.value || await confirmDiscard.value()) chooseKey(entry);
 }
 
-/**
- * An entry was written, or deleted: its size is 0 then. Text that is being edited
- * is kept; the node refuses it when it is saved.
- * @param {Partial<Rest.DocEntry>} entry
- */
-function valueChanged(entry) {
-  if (!chosenKey.value?.hash || isEditing.value || !isSameKey(chosenKey.value, entry))
-    return;
-  if (entry.size) {
-    loadValue();
-    loadVersions(entry);
-    return;
-  }
-  valueRequest++;
-  chosenValue.value = null;
-  valueProblem.value = new Problem(404, { code: 'doc_key_not_found' });
-}
-
-/**
- * The value must still have `version`. Without `version`, the key must have no value.
- * @type {(entry: Key, body: File | Uint8Array, version?: string) => Promise<void>}
- */
-export async function putValue(entry, body, version) {
-  const written = await call('PUT', routes.docEntry(route.value.id, entry), body,
-    version ? { 'If-Match': version } : { 'If-None-Match': '*' });
-  chooseKey(written);
-  keys.changed();
-}
-
-/** @param {Key} entry */
-export async function deleteKey(entry) {
-  await call('DELETE', routes.docEntry(route.value.id, entry));
-  chooseKey(null);
-  keys.changed();
-}
+/** The keys of the document `id`. A slow change outlives its page, so it must not use the address. @type {(id: string) => Store} */
+export const docStore = (id) => ({
+  async read(key, known) {
+    const [entry] = await readHistory(id, key);
+    if (!entry?.size) return null;
+    return known && known.version === entry.etag ? known : readValue(id, entry, { timeout: '5' });
+  },
+  async put(key, body, condition) {
+    if (!(body instanceof File ? body.size : body.length)) throw new Error('The value must not be empty.');
+    await call('PUT', routes.docEntry(id, key), body, condition);
+    keys.changed();
+  },
+  async remove(key, condition) {
+    await call('DELETE', routes.docEntry(id, key), undefined, condition);
+    keys.changed();
+  },
+});
 
 // ---- its events -------------------------------------------------------------
 
@@ -380,12 +335,13 @@ function markFresh(entry) {
 function onEntry(event) {
   const entry = JSON.parse(event.data);
   if (freshKeys.value.size < 200) markFresh(entry);
-  valueChanged(entry);
+  if (chosenKey.value && isSameKey(chosenKey.value, entry)) chosen.changed();
   keys.changed();
   docChanged();
 }
 
 function onHint() {
+  if (chosen.items.value?.some((it) => it.size && !it.held)) chosen.changed();
   keys.changed();
   docChanged();
 }
@@ -393,7 +349,7 @@ function onHint() {
 /** Events may have been missed. */
 function readAll() {
   onHint();
-  if (chosenKey.value?.hash) valueChanged(chosenKey.value);
+  chosen.changed();
 }
 
 /** For useEffect. */

@@ -1,17 +1,19 @@
-// The consistent keys. They are read from the node's own copy, which is available without a
+// The consistent keys. They are shown from the node's own copy, which is available without a
 // majority. Every write names the revision that it replaces, so a stale copy does no harm.
 import { signal } from '@preact/signals';
-import { asProblem, call, hint } from '../api/client.js';
+import { call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { fromBase64 } from '../lib/documents.js';
+import { size } from '../lib/format.js';
 import { pager, useLoad } from './loading.js';
 import { followStream } from './stream.js';
-/** @import { Value } from './documents.js' */
+/** @import { Store, Value } from '../lib/documents.js' */
 
 const ownPrefix = 'firn/'; // shared settings, image channels and configurations
 export const lockPrefix = 'locks/';
 const afterOwnKeys = `${ownPrefix}\u{10ffff}`;
 const keysPerPage = 100;
+const mostBytes = 64 * 1024;
 
 /**
  * Whether the keys exist and have a majority.
@@ -29,9 +31,9 @@ export function whyNoWrite(keys) {
 }
 
 /** @type {(item: Rest.Key) => Value} */
-export function valueOf({ value, value_b64: encoded = '', revision }) {
+export function valueOf({ value, value_b64: encoded = '', revision, ttl_s: ttl }) {
   const bytes = value == null ? fromBase64(encoded) : new TextEncoder().encode(value);
-  return { bytes, total: bytes.length, version: `"${revision}"` };
+  return { bytes, total: bytes.length, version: `"${revision}"`, ttl };
 }
 
 export const prefix = signal('');
@@ -63,12 +65,13 @@ export const locks = pager((cursor) =>
 
 /**
  * A list that holds the key if it exists. A key sorts before all longer keys that begin with it.
- * @param {string} key
+ * @type {(key: string, consistency?: string) => Promise<Rest.Key[]>}
  */
-export const oneKey = (key) => pager(async () => {
-  const { items } = await call('GET', routes.kvList({ prefix: key, limit: 1 }));
-  return { items: items.filter((it) => it.key === key), next: null };
-});
+const findKey = async (key, consistency = 'local') =>
+  (await call('GET', routes.kvList({ prefix: key, limit: 1, consistency }))).items.filter((it) => it.key === key);
+
+/** @param {string} key */
+export const oneKey = (key) => pager(async () => ({ items: await findKey(key), next: null }));
 
 /**
  * For useEffect. `onChange` gets the key that changed, or null if any key may have changed.
@@ -87,28 +90,23 @@ export function whyNotKey(key) {
   return /^\.\.?$/.test(key) ? 'A browser cannot address this key. Use “firn kv”.' : '';
 }
 
-/**
- * Without `version`, the key must not exist. A follower applies a write shortly after the leader,
- * so this function waits up to two seconds for the node's own copy to contain the write.
- * @type {(key: string, body: File | Uint8Array, options: { version?: string, ttl: string }) =>
- *   Promise<void>}
- */
-export async function putKey(key, body, { version, ttl }) {
-  const { revision } = await call('PUT', routes.kvKey(key, { ttl }), body,
-    version ? { 'If-Match': version } : { 'If-None-Match': '*' });
-  for (let i = 0; i < 20; i++) {
-    const copy = await hint(call('GET', routes.kvList({ prefix: key, limit: 1 })));
-    if (!copy || copy.revision >= revision) return;
-    await new Promise((resolve) => { setTimeout(resolve, 100); });
-  }
-}
+/** @type {Store} */
+export const keyStore = {
+  // A conflict must show the change that the leader has, which the node's own copy may lack.
+  read: async ({ key = '' }) => (await findKey(key, '')).map(valueOf)[0] ?? null,
 
-/** Fails if the key has changed since `item` was read. @param {Rest.Key} item */
-export async function deleteKey(item) {
-  try {
-    await call('DELETE', routes.kvKey(item.key), undefined, { 'If-Match': `"${item.revision}"` });
-  } catch (error) {
-    if (asProblem(error).code !== 'precondition_failed') throw error;
-    throw new Error('The key has changed or was deleted in the meantime. Cancel, and check its current state.', { cause: error });
-  }
-}
+  // A follower applies a write shortly after the leader, so this waits up to two seconds for the node's own copy.
+  async put({ key = '' }, body, condition, ttl) {
+    if (whyNotKey(key)) throw new Error(whyNotKey(key));
+    if ((body instanceof File ? body.size : body.length) > mostBytes) throw new Error(`A value must not exceed ${size(mostBytes)}.`);
+    if (ttl && !(Number(ttl) >= 1 && Number(ttl) <= 86_400)) throw new Error('The time to live must be a number from 1 to 86400.');
+    const { revision } = await call('PUT', routes.kvKey(key, { ttl }), body, condition);
+    for (let i = 0; i < 20; i++) {
+      const copy = await hint(call('GET', routes.kvList({ prefix: key, limit: 1 })));
+      if (!copy || copy.revision >= revision) return;
+      await new Promise((resolve) => { setTimeout(resolve, 100); });
+    }
+  },
+
+  remove: ({ key = '' }, condition) => call('DELETE', routes.kvKey(key), undefined, condition),
+};
