@@ -3911,20 +3911,7 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
-              schema:
-                type: object
-                required: [from, previous, warnings]
-                properties:
-                  from: {$ref: "#/components/schemas/ImageWord"}
-                  previous: {$ref: "#/components/schemas/PreviousTarget"}
-                  warnings:
-                    type: array
-                    items:
-                      type: object
-                      required: [code, text]
-                      properties:
-                        code: {type: string, enum: [rolled_back], description: "`rolled_back`: the latest move was a rollback from the target."}
-                        text: {type: string}
+              schema: {$ref: "#/components/schemas/ChannelRollback"}
               example: {from: "12.5", previous: {version: "12.4", hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262}, warnings: []}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -10180,6 +10167,20 @@ components:
       type: string
       maxLength: 1023
       description: The complete text of a minisign signature file.
+    ChannelRollback:
+      type: object
+      required: [from, previous, warnings]
+      properties:
+        from: {$ref: "#/components/schemas/ImageWord"}
+        previous: {$ref: "#/components/schemas/PreviousTarget"}
+        warnings:
+          type: array
+          items:
+            type: object
+            required: [code, text]
+            properties:
+              code: {type: string, enum: [rolled_back], description: "`rolled_back`: the latest move was a rollback from the target."}
+              text: {type: string}
     PreviousTarget:
       type: object
       description: The version that a channel had before its current one.

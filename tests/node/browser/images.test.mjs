@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { cellsOf, freedText, isProtected, isSignedImage, latestOf, nextVersion, parentsOf, rollbackTargets }
+import { cellsOf, freedText, isProtected, isSignedImage, latestOf, nextVersion, parentsOf, rollbackChoices }
   from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
@@ -21,13 +21,9 @@ test('the suggested version and the latest version', () => {
   assert.deepEqual([latest('1', '2-rc1'), latest('1-beta', '1-rc2'), latest('1', '2-arch')], ['1', '1-rc2', '2-arch']);
 });
 
-test('a rollback offers the previous version only if it has the recorded content', () => {
-  const versions = ['1', '5', '7'].map((version) => ({ version, hash: `hash of ${version}` }));
-  const choices = (current, previous) => rollbackTargets('stable', current, versions, [{ channel: 'stable', previous }]).choices;
-  assert.deepEqual(choices('7', versions[0]), ['1', '5']);
-  assert.deepEqual(choices('1', versions[2]), ['7']);
-  for (const unusable of [null, { version: '1', hash: 'other' }, { version: '1', hash: null }, { version: '2', hash: 'hash of 2' }])
-    assert.deepEqual([choices('7', unusable), choices('1', unusable)], [['5', '1'], []]);
+test('a rollback offers the previous version, and then the lower ones', () => {
+  const choices = (current, previous) => rollbackChoices(current, ['1', '5', '7'].map((version) => ({ version })), previous);
+  assert.deepEqual([choices('7', '1'), choices('1', '7'), choices('7'), choices('1')], [['1', '5'], ['7'], ['5', '1'], []]);
 });
 
 test('deleting frees only the replicas that nothing else keeps', () => {
@@ -262,6 +258,7 @@ test('the page Images', { skip: missing }, async (t) => {
 
     for (const [from, to] of [['7', '1'], ['1', '7']]) {
       assert.equal(await open(), `${to} (previous)`);
+      assert.equal(await dialog.getByText('app:stable was rolled back from 7.').count(), to === '7' ? 1 : 0);
       await page.keyboard.press('Tab'); // Cancel
       await page.keyboard.press('Tab');
       await page.keyboard.press('Enter');

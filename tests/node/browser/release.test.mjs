@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { currentOf, previousOf } from '../../../web/src/lib/configs.js';
-import { bytesOf, hostsOf, newsOf, stateOf } from '../../../web/src/lib/rollouts.js';
+import { amountText, hostsOf, newsOf } from '../../../web/src/lib/rollouts.js';
 import { assertAccessible, assertCalm, missing, openBrowser, openContext, openPage, overflow, poorContrast, press }
   from '../lib/browser.mjs';
 import { fakeCluster } from '../lib/fake_cluster.mjs';
@@ -12,29 +12,17 @@ import { until } from '../lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
 
-test('the bar counts the bytes of the targets that are not skipped', () => {
-  const targets = [{ state: 'done' }, { state: 'pending', bytes_done: 500 }, { state: 'offline', skipped: true }];
-  assert.equal(bytesOf({ size: 1000, targets }).percent, 75);
-  assert.equal(bytesOf({ size: 1000, hash: 'b', targets: [{ hash: 'a' }, { hash: 'b' }] }).percent, 50);
-  assert.deepEqual(bytesOf({ counts: { done: 1, total: 4 } }), { percent: 25, text: '' });
-  assert.equal(bytesOf({ size: 1000, targets: [] }).percent, 0);
-});
-
 test('the words of a rollout claim no more than the node knows', () => {
-  assert.equal(bytesOf({ size: 100, targets: [{ state: 'pending', bytes_done: 0 }] }).text, '100 B in total');
+  assert.equal(amountText({ channel: 'stable', bytes_done: 0, bytes_total: 100 }), '100 B in total');
+  assert.equal(amountText({ counts: { done: 3, total: 4 } }), '3 of 4 targets');
   assert.deepEqual([3, 4].map((done) => newsOf({ news: 'completed', text: `${done} of 4 targets have web:1.` })),
     ['reached 3 of 4 targets', 'completed']);
-  assert.equal(hostsOf({ targets: [{ node: 'a', state: 'offline', reason: 'it is offline' }] })[0].text, 'offline');
+  assert.equal(hostsOf({ targets: [{ node: 'a', phase: 'offline', reason: 'it is offline' }] })[0].text, 'offline');
 });
 
 test('a host with several followers has one cell, in the most urgent state', () => {
-  const targets = [{ node: 'a', path: '/a', state: 'failed', reason: 'no' }, { node: 'a', path: '/b', state: 'done' }];
+  const targets = [{ node: 'a', path: '/a', phase: 'failed', reason: 'no' }, { node: 'a', path: '/b', phase: 'done' }];
   assert.deepEqual(hostsOf({ targets }).map((it) => [it.state, it.text]), [['failed', 'failed · /a · no\ndone · /b']]);
-});
-
-test('tolerated failures leave a release completed, and later ones do not', () => {
-  const rollout = { state: 'failed', release: { state: 'completed' } };
-  assert.deepEqual(['success', 'impossible'].map((outcome) => stateOf({ ...rollout, outcome })), ['completed', 'failed']);
 });
 
 test('abandoned and rolled back revisions are no defaults', () => {
@@ -46,21 +34,22 @@ test('abandoned and rolled back revisions are no defaults', () => {
 /** Revision 2 of nginx has halted in the third of four stages. */
 function haltedRollout(members) {
   const exceptions = {
-    7: { state: 'offline', online: false, skipped: true, reason: 'it is offline' },
-    40: { state: 'failed', health: 'down', reason: `${evil}\u202e` },
-    50: { state: 'failed', reason: 'The check failed.' },
-    60: { state: 'pending', stalled: true, reason: 'its disk is full' },
-    70: { state: 'pending', trial: true },
-    71: { state: 'pending' },
-    200: { state: 'offline', online: false },
+    7: { phase: 'skipped', online: false, skipped: true, reason: 'it is offline' },
+    40: { phase: 'failed', health: 'down', reason: `${evil}\u202e` },
+    50: { phase: 'failed', reason: 'The check failed.' },
+    60: { phase: 'stalled', reason: 'its disk is full' },
+    70: { phase: 'testing' },
+    71: { phase: 'pending' },
+    200: { phase: 'offline', online: false },
   };
   const targets = members.map(({ id, name }, i) => {
     const stage = [1, 31, 106, Infinity].findIndex((end) => i < end) + 1;
     return { node: id, name, online: true, path: '/etc/nginx', planned_stage: stage, stage: stage < 4 ? stage : null,
-      state: stage < 4 ? 'done' : 'pending', ...exceptions[i] };
+      phase: stage < 4 ? 'done' : 'waiting', ...exceptions[i] };
   });
   return {
-    kind: 'config', name: 'nginx', state: 'failed', staged: true, stage: 3, stages: 4, targets,
+    kind: 'config', name: 'nginx', state: 'failed', phase: 'halted', percent: 33, counts: { done: 100, total: 300 },
+    staged: true, stage: 3, stages: 4, targets,
     summary: 'The rollout of revision 2 has halted. 2 hosts have failed.', size: 2400, tolerated: 1, confirmed: false,
     revision: 2, release: { state: 'halted', cause: '2 hosts have failed.' }, warnings: [{ code: 'no_health_check', text: 'oslo-03 has no health check.' }],
   };

@@ -156,7 +156,18 @@ test('rollouts', { skip: missing }, async (t) => {
 
   await t.test('standing rules are changed and removed', async () => {
     await open('images/web');
-    await choose(card, 'Change labels…');
+    await choose(card, 'Change targets…');
+    await dialog.getByLabel('Select the targets').selectOption('name');
+    await dialog.getByLabel('slow').waitFor();
+    await press(dialog, 'Save');
+    await shows(dialog, /Select at least one node/);
+    for (const name of ['slow', 'atlas']) await dialog.getByLabel(name).check();
+    await assertFits('nodes');
+    await confirm('Save');
+    await shows(card, /2 of 2 targets have web:1\. Targets: atlas, slow/);
+    await choose(card, 'Change targets…');
+    await dialog.getByLabel('atlas').and(page.locator(':checked')).waitFor();
+    await dialog.getByLabel('Select the targets').selectOption('label');
     await dialog.getByLabel('Labels of the targets').fill('');
     await confirm('Save');
     await shows(card, /5 of 5 targets have web:1\. Targets: all nodes/);

@@ -139,6 +139,7 @@ declare namespace Rest {
   type History = { "span": "10m" | "24h" | "1y"; "from": string | null; "step_s": number; "in": HistorySeries; "out": HistorySeries; "stored": HistorySeries; "peers": HistorySeries };
   type HistorySeries = (number | null)[];
   type SignatureText = string;
+  type ChannelRollback = { "from": ImageWord; "previous": PreviousTarget; "warnings": ({ "code": "rolled_back"; "text": string })[] };
   type PreviousTarget = { "version": ImageWord; "hash": string | null; "signatures"?: Signatures; "counter"?: number; "expires"?: string | null };
   type ChannelHistory = { "channel": ImageWord; "version": string | null; "previous": PreviousTarget | null; "moves": ({ "recorded": boolean; "from": string | null; "to": string | null; "hash"?: string | null; "time"?: string | null; "by"?: string | null; "name"?: string | null; "node"?: NodeId; "node_name"?: string | null })[] };
   type Signatures = ({ "key_id": string | null; "publisher": string | null; "trusted": boolean; "signature"?: SignatureText })[];

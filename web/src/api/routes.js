@@ -102,6 +102,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean, reasons: string[] }[],
  *   unreported: { node: string, name: string }[] }>} oldImages
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Placement, Rest.Placement | null>} placement
+ * @property {(name: string, channel: string, options?: Query) => Path<Rest.ChannelRollback, unknown>} channelRollback
  * @property {(filter: Query) => Path<Page<Rest.Rollout>>} rollouts of images
  * @property {(of: { name: string, channel?: string }, options?: Query) => Path<Rest.Rollout>} rollout
  *   without a channel, of a configuration
@@ -257,6 +258,7 @@ export const routes = /** @type {Routes} */ ({
   resumableImages: (options = {}) => `${base}/image-uploads${query(options)}`,
   oldImages: (name, options) => `${base}/images/${part(name)}${query(options)}`,
   placement: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}/placement${query(options)}`,
+  channelRollback: (name, channel, options = {}) => `${routes.image(name, channel)}/rollback${query(options)}`,
   rollouts: (filter) => `${base}/rollouts${query(filter)}`,
   rollout: ({ name, channel }, options = {}) =>
     `${channel ? routes.image(name, channel) : routes.configuration(name)}/rollout${query(options)}`,

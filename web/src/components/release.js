@@ -3,7 +3,7 @@ import { useId, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count } from '../lib/format.js';
 import { someOf } from '../lib/images.js';
-import { hostsOf, hostStates, stagesOf, stateOf } from '../lib/rollouts.js';
+import { hostsOf, hostStates, stagesOf } from '../lib/rollouts.js';
 import { hrefOf } from '../state/page.js';
 import { Icon } from './controls.js';
 /** @import { Host } from '../lib/rollouts.js' */
@@ -35,7 +35,7 @@ export function Release({ of }) {
   const skipped = inState('skipped').map((it) => it.name);
   // The cause of a halt already names its host.
   const described = chosen ? hosts.filter((it) => it.node === chosen)
-    : stateOf(of) === 'halted' && of.staged ? []
+    : of.phase === 'halted' && of.staged ? []
       : ['failed', 'stalled', 'offline', 'skipped'].flatMap(inState).slice(0, mostProblems);
   /** @param {Host[]} all */
   const chooseNext = (all) => setChosen((all[all.findIndex((it) => it.node === chosen) + 1] ?? all[0]).node);

@@ -15,19 +15,14 @@ export const refOf = (im) => `${im.name}:${im.version}`;
 export const nodeName = (it) => visible(it.name) || shortHash(it.node);
 
 /**
- * The versions that a rollback of `channel` from `current` offers. `previous` is the target of
- * `firn images rollback`, if that version still has the recorded content. It is the first of
- * `choices`, and the lower versions follow in descending order.
- * @type {(channel: string, current: string, versions: Rest.Image[], history: Rest.ChannelHistory[]) =>
- *   { previous?: string, choices: string[] }}
+ * The versions that a rollback from `current` offers: the previous one, if the node names it, and then the lower
+ * ones in descending order.
+ * @type {(current: string, versions: Rest.Image[], previous?: string) => string[]}
  */
-export function rollbackTargets(channel, current, versions, history) {
-  const record = history.find((it) => it.channel === channel)?.previous;
-  const target = versions.find((it) => it.version === record?.version);
-  const previous = target?.hash === record?.hash ? target?.version : undefined;
+export function rollbackChoices(current, versions, previous) {
   const names = versions.map((it) => it.version);
   const lower = names.slice(0, Math.max(0, names.indexOf(current))).reverse();
-  return { previous, choices: [...new Set(previous ? [previous, ...lower] : lower)] };
+  return [...new Set(previous ? [previous, ...lower] : lower)];
 }
 
 /** "a, b, c and 4 more". @type {(names: string[], most?: number) => string} */

@@ -89,7 +89,8 @@ export function configStatus(followers) {
 export function rolloutStatus(rollout) {
   /** @type {Record<string, Status['kind']>} */
   const kinds = {
-    done: 'complete', downloading: 'arriving', pending: 'arriving', testing: 'arriving', waiting: 'waiting', failed: 'failed', offline: 'offline',
+    done: 'complete', downloading: 'arriving', pending: 'arriving', testing: 'arriving', confirming: 'arriving',
+    waiting: 'waiting', failed: 'failed', offline: 'offline',
   };
   const hosts = new Map(hostsOf(rollout).map((it) => [it.node, it]));
   return (id) => {

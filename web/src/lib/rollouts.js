@@ -1,8 +1,6 @@
 // Rollouts in words. The node decides their states and counts.
-import { duration, percent, size, visible } from './format.js';
+import { count, duration, percent, size, visible } from './format.js';
 import { nodeName } from './images.js';
-
-/** @typedef {NonNullable<Rest.Rollout['targets']>[number]} Target */
 
 /** By the state of a rollout. */
 export const rolloutTones = /** @type {const} */ ({
@@ -12,13 +10,8 @@ export const rolloutTones = /** @type {const} */ ({
 /** "web:stable" or "nginx". @param {{ name: string, channel?: string | null }} it */
 export const rolloutName = ({ name, channel }) => (channel ? `${name}:${channel}` : name);
 
-/** The field `state` is "failed" also after a halt, and after tolerated failures. @param {Rest.Rollout} it */
-export const stateOf = ({ state, staged, release, outcome }) =>
-  (release?.state === 'completed' && outcome === 'success' ? 'completed'
-    : state === 'failed' && (staged || release?.state === 'halted') ? 'halted' : state);
-
 /** @param {Rest.Rollout} it */
-export const isUnderWay = (it) => it.preloading || /running|paused|halted|failed|waiting/.test(stateOf(it));
+export const isUnderWay = (it) => it.preloading || /running|paused|halted|failed|waiting/.test(it.phase);
 
 /**
  * The rollout of a configuration fails only by halting. That of an image completes without its offline targets.
@@ -52,20 +45,11 @@ export const progressText = (it) => [
 /** Poll each second only while a rollout is running. @type {(rollouts?: Rest.Rollout[] | null, otherMs?: number) => number} */
 export const pollMs = (rollouts, otherMs = 10_000) => (rollouts?.some((it) => it.state === 'running') ? 1000 : otherMs);
 
-/**
- * The bytes that the targets have received, without those of skipped targets. A follower has all or none.
- * If the content is empty or unknown, each target counts equally.
- * @param {Rest.Rollout} of
- */
-export function bytesOf({ targets, counts, hash, size: bytes }) {
-  const each = bytes || 1;
-  const parts = targets?.filter((it) => it.state === 'done' || !it.skipped)
-    .map((it) => (it.state === 'done' || (hash && it.hash === hash) ? each : it.bytes_done ?? 0));
-  const done = parts?.reduce((sum, it) => sum + it, 0) ?? counts.done * each;
-  const total = (parts?.length ?? counts.total) * each;
+/** The amount behind the percentage: the bytes of an image, or the targets of a configuration. @param {Rest.Rollout} of */
+export function amountText({ channel, counts, bytes_done: done, bytes_total: total }) {
+  if (!channel) return `${counts.done} of ${count(counts.total, 'target')}`;
   // The node reports zero until the targets have responded to its first query.
-  const text = done ? `${size(done)} of ${size(total)}` : `${size(total)} in total`;
-  return { percent: total && percent(done, total), text: bytes && total ? text : '' };
+  return total ? (done ? `${size(done)} of ${size(total)}` : `${size(total)} in total`) : '';
 }
 
 // ---- hosts ------------------------------------------------------------------
@@ -73,19 +57,9 @@ export function bytesOf({ targets, counts, hash, size: bytes }) {
 /** The tone and icon of each state of a host, the most urgent first. @type {Record<string, [string, string]>} */
 export const hostStates = {
   failed: ['bad', 'close'], stalled: ['warn', 'warn'], offline: ['warn', 'offline'], skipped: ['warn', 'minus'],
-  downloading: ['busy', 'download'], pending: ['busy', 'download'], testing: ['busy', 'search'], waiting: ['', 'dot'], done: ['good', 'check'],
+  downloading: ['busy', 'download'], pending: ['busy', 'download'], testing: ['busy', 'search'],
+  confirming: ['busy', 'search'], waiting: ['', 'dot'], done: ['good', 'check'],
 };
-
-/** @type {(it: Target, of: Rest.Rollout) => string} */
-function targetState(it, of) {
-  if (it.skipped && it.state !== 'done') return 'skipped';
-  if (it.state !== 'pending') return it.state;
-  if (it.stalled) return 'stalled';
-  if (of.staged ? !it.stage : of.paused) return 'waiting';
-  if (it.trial) return 'testing';
-  // A follower does not report whether it is fetching or applying its revision.
-  return of.channel || it.bytes_done ? 'downloading' : 'pending';
-}
 
 /**
  * `text` has a line for each follower, and `done` is the percentage of an unfinished download.
@@ -98,7 +72,7 @@ export function hostsOf(of) {
   const hosts = new Map();
   for (const it of of.targets ?? []) {
     const other = hosts.get(it.node);
-    const state = targetState(it, of);
+    const state = it.phase;
     const done = (state === 'downloading' && it.bytes_done && percent(it.bytes_done, of.size)) || 0;
     const text = visible([state, done && `${done}%`, it.path, /^(up|down)/.test(it.health ?? '') && it.online && `service ${it.health}`,
       it.reason !== `it is ${state}` && it.reason?.trim().replace(/\s+/g, ' ')].filter(Boolean).join(' · '));

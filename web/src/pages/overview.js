@@ -5,7 +5,7 @@ import { call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
-import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
+import { isUnderWay, pollMs, rolloutName } from '../lib/rollouts.js';
 import { eventLog, readEarlier } from '../state/events.js';
 import { readNotableImages } from '../state/images.js';
 import { useHint } from '../state/loading.js';
@@ -92,7 +92,7 @@ export function Overview() {
     { on: rolloutEvents, everyMs: pollMs, keys: [open.map(rolloutName).join()] }) ?? [];
   const { few, toggle } = useFew(underWay, 3);
   // The card shows a halt, so the problems do not repeat it.
-  const halts = few.filter((it) => stateOf(it) === 'halted');
+  const halts = few.filter((it) => it.phase === 'halted');
   const files = useHint(readNewestFiles, { on: ['blob_added', 'blob_removed', 'blob_state', 'tag', 'file'] });
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, size, visible } from '../../lib/format.js';
-import { isSignedImage, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
+import { isSignedImage, nodeName, overlaysOf, refOf, rollbackChoices, someOf } from '../../lib/images.js';
 import { parseLabels } from '../../lib/input.js';
 import { call, callVersion, find, once } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -114,10 +114,13 @@ const channelItem = (name, channel, shown) => ({
   what: `The channel ${channel}`, shown, read: routes.image(name, channel), describe: (/** @type {Rest.Image} */ im) => `Version ${im.version}`,
 });
 
-/** @type {(guard: Guard, name: string, channel: string, version: string, shown?: Rest.Image) => Promise<void>} */
-async function setChannel(guard, name, channel, version, shown) {
+/** `from` is the version from which the move is a rollback. After a conflict, the same move is a promotion.
+ * @type {(guard: Guard, name: string, channel: string, version: string, shown?: Rest.Image, from?: string) => Promise<void>} */
+async function setChannel(guard, name, channel, version, shown, from) {
   await changeImages(guard({ ...channelItem(name, channel, shown), wanted: `Version ${version}`,
-    write: (condition) => call('PUT', routes.image(name, channel), { version }, { ...once(), ...condition }) }));
+    write: (condition, now) => (from && now?.version === from
+      ? call('POST', routes.channelRollback(name, channel), { from, version }, { ...once(), ...condition })
+      : call('PUT', routes.image(name, channel), { version }, { ...once(), ...condition })) }));
   say(`${name}:${channel} now points to ${version}`);
 }
 
@@ -159,13 +162,15 @@ export async function promote(im, versions) {
   });
 }
 
-/** @param {{ im: Rest.Image, channel: string, needsKey: boolean } & ReturnType<typeof rollbackTargets>} props */
-function RollBackForm({ im, channel, needsKey, previous, choices }) {
+/** @param {{ im: Rest.Image, channel: string, needsKey: boolean, rollback: Rest.ChannelRollback | null, choices: string[] }} props */
+function RollBackForm({ im, channel, needsKey, rollback, choices }) {
+  const previous = rollback?.previous.version;
   const [version, setVersion] = useState(choices[0]);
   return html`<p>The channel points to ${im.version}. ${vmsStay}</p>
     <${Field} label="Version" name="version" options=${choices.map((it) => [it, it === previous ? `${it} (previous)` : it])}
       value=${version} onChange=${withText(setVersion)}
       hint=${!previous && 'The previous version is unknown, or was deleted or replaced. The list has the lower versions.'} />
+    ${version === previous && rollback?.warnings.map(({ text }) => html`<p class="note warn" role="status">${text}</p>`)}
     ${needsKey ? html`<${SignedCommand} words=${['images', ...version === previous ? ['rollback', `${im.name}:${channel}`]
       : ['promote', `${im.name}:${version}`, channel], '--from', im.version]} />`
       : html`<${MoveWarnings} name=${im.name} version=${version} channel=${channel} />`}`;
@@ -188,14 +193,17 @@ export async function rollBack(name, channel) {
   if (preload?.preloading && (preload.attended || preload.promotion === false)) return endPreload(preload);
   const im = await call('GET', routes.image(name, channel));
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
-  const targets = rollbackTargets(channel, im.version, versions, history);
-  if (!targets.choices.length) throw new Error('No earlier version exists.');
+  const rollback = history.some((it) => it.channel === channel && it.previous)
+    ? await find(call('GET', routes.channelRollback(name, channel, { from: im.version })), 'no_previous_version', 'image_not_found') : null;
+  const previous = rollback?.previous.version;
+  const choices = rollbackChoices(im.version, versions, previous);
+  if (!choices.length) throw new Error('No earlier version exists.');
   const needsKey = isSignedImage(versions) || await readIsProtected('image', name);
   return ask({
     title: `Roll back ${name}:${channel}`, confirm: 'Roll back',
-    body: html`<${RollBackForm} im=${im} channel=${channel} needsKey=${needsKey} ...${targets} />
+    body: html`<${RollBackForm} im=${im} channel=${channel} needsKey=${needsKey} rollback=${rollback} choices=${choices} />
       ${preload && html`<p>The preload of ${preload.version} also ends.</p>`}`,
-    run: ({ version }, _, guard) => setChannel(guard, name, channel, version, im),
+    run: ({ version }, _, guard) => setChannel(guard, name, channel, version, im, version === previous ? im.version : undefined),
   });
 }
 

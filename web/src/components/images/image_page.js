@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, onDisk, signersText, size, visible } from '../../lib/format.js';
-import { descriptionOf, latestOf, missingOf, nodeName, parentsOf, refOf, rollbackTargets, someOf, usersOf } from '../../lib/images.js';
+import { descriptionOf, latestOf, missingOf, nodeName, parentsOf, refOf, rollbackChoices, someOf, usersOf } from '../../lib/images.js';
 import { pollMs } from '../../lib/rollouts.js';
 import { call, hint } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -108,7 +108,7 @@ function Channels({ versions, history }) {
     <${Card} title="Channels" actions=${html`<${AddRollout} name=${versions[0].name} />`}>
       ${[...channels.keys()].sort().map((channel) => {
         const im = /** @type {Rest.Image} */ (channels.get(channel));
-        const isFirst = history && !rollbackTargets(channel, im.version, versions, history).choices.length;
+        const isFirst = history && !rollbackChoices(im.version, versions, history.find((it) => it.channel === channel)?.previous?.version).length;
         const signers = signersText(im.signed_channels?.find((it) => it.channel === channel)?.signatures);
         return html`
           <div class="image-channel" key=${channel}>
