@@ -170,19 +170,40 @@ bool units_parse_size(const char *text, uint64_t *out)
     return true;
 }
 
+/* Returns 0 unless the `len` bytes at `unit` spell out a unit of bits. */
+static uint64_t bit_factor(const char *unit, size_t len)
+{
+    static const struct unit bits[] = {{"gbit", 1000000000},
+                                       {"mbit", 1000000},
+                                       {"kbit", 1000},
+                                       {"bit", 1},
+                                       {0}};
+
+    for (const struct unit *u = bits; u->name != NULL; u++)
+        if (is_one_of(u->name, unit, len))
+            return u->factor;
+    return 0;
+}
+
 bool units_parse_rate(const char *text, uint64_t *out)
 {
-    uint64_t v = 0, factor;
+    const char *unit = text;
+    uint64_t v = 0, bits, factor;
     struct decimal d;
     size_t len;
 
-    if (!read_decimal(&text, &d))
+    if (!read_decimal(&unit, &d))
         return false;
-    len = strlen(text);
-    if (len >= 2 && strcasecmp(text + len - 2, "/s") == 0)
+    len = strlen(unit);
+    if (len >= 2 && strcasecmp(unit + len - 2, "/s") == 0)
         len -= 2;
-    factor = size_factor(text, len, true);
+    bits = bit_factor(unit, len);
+    factor = bits > 0 ? bits : size_factor(unit, len, true);
     if (factor == 0 || !add_scaled(d, factor, &v) || v >= RATE_MAX)
+        return false;
+    if (bits > 0)
+        v = (v + 4) / 8;
+    if (is_rounded_to_zero(text, v))
         return false;
     *out = v;
     return true;

@@ -33,8 +33,8 @@ bool units_parse_timeout(const char *text, uint64_t *out_ms);
 #define UNITS_SECONDS_MAX (UINT64_MAX / 2000) /* safe to add to a time in ms */
 bool units_parse_seconds(const char *text, uint64_t *out);
 
-/* Bytes per second: a size that may end in "/s". "mb" is refused, because it may mean
- * bits. */
+/* Bytes per second: a size, or bits as in "80 Mbit", that may end in "/s". "mb" is refused, because
+ * it may mean either. */
 bool units_parse_rate(const char *text, uint64_t *out);
 
 /* For people: three digits, rounded down, as in "976 KiB" or "1.50 GiB". */

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/units.h"
 #include "base/week.h"
@@ -198,9 +199,9 @@ static bool read_rate(struct json_in *in, const char *pointer, const json_t *v,
         return true;
     }
     snprintf(what, sizeof what,
-             "the rate must be an integer from 0 to %" PRIu64
-             " bytes per second, or a string such as 10MB/s",
-             BUCKET_MAX_RATE);
+             "the value must be a speed such as 10 MiB/s or 80 Mbit/s, of at "
+             "most %" PRIu64 " GiB/s",
+             BUCKET_MAX_RATE >> 30);
     json_in_refuse_at(in, pointer, what);
     return false;
 }
@@ -214,6 +215,18 @@ static json_t *json_pair(const uint64_t v[LIMIT_DIRS])
                      (json_int_t)v[LIMIT_DOWN]);
 }
 
+/* The time by which the schedule applies, such as "Mon 14:05 CET". */
+static json_t *json_clock(void)
+{
+    time_t now = time(NULL);
+    char text[64] = "";
+    struct tm local;
+
+    if (localtime_r(&now, &local) != NULL)
+        strftime(text, sizeof text, "%a %H:%M %Z", &local);
+    return json_string(text);
+}
+
 static json_t *json_limits(const struct limits_job *job)
 {
     const struct limits_config *l = &job->state.limits;
@@ -224,12 +237,12 @@ static json_t *json_limits(const struct limits_job *job)
                               json_pair(l->per_priority[p]));
     return json_merge(
         json_pair(l->total),
-        json_pack("{s:o, s:o, s:b, s:b, s:o, s:o}", "per_peer",
+        json_pack("{s:o, s:o, s:b, s:b, s:o, s:o, s:o}", "per_peer",
                   json_pair(l->per_peer), "per_priority", priorities,
                   "exempt_local", (int)l->is_local_exempt, "slow_mode",
                   (int)job->state.slow_mode.is_on, "slow_mode_limits",
                   json_pair(job->state.slow_mode.total), "now",
-                  json_pair(job->now)));
+                  json_pair(job->now), "clock", json_clock()));
 }
 
 static void limits_answered(struct call *c)

@@ -98,7 +98,10 @@ TEST(units, bits_are_never_read_as_bytes)
     CHECK_EQ_U64(parsed(units_parse_rate, "10Mb/s"), REFUSED);
     CHECK_EQ_U64(parsed(units_parse_rate, "10mb/s"), REFUSED);
     CHECK_EQ_U64(parsed(units_parse_rate, "10Mbps"), REFUSED);
-    CHECK_EQ_U64(parsed(units_parse_rate, "10 Mbit/s"), REFUSED);
+    CHECK_EQ_U64(parsed(units_parse_rate, "80 Mbit/s"), 10000000);
+    CHECK_EQ_U64(parsed(units_parse_rate, "1.5gbit"), 187500000);
+    CHECK_EQ_U64(parsed(units_parse_rate, "8 bit/s"), 1);
+    CHECK_EQ_U64(parsed(units_parse_rate, "1 bit/s"), REFUSED);
     CHECK_EQ_U64(parsed(units_parse_rate, "9.53 MiB/s"), 9992929);
     CHECK_EQ_U64(parsed(units_parse_rate, "10M"), 10485760);
 }
