@@ -47,12 +47,17 @@ static void put_who(struct table *t, const json_t *line)
 static void put_what(struct table *t, const json_t *line)
 {
     const char *verb = api_str(line, "method"), *why = api_str(line, "reason");
+    const char *change = api_str(line, "change"),
+               *object = api_str(line, "object");
     uint64_t count = api_u64(line, "count", 0);
 
     if (*verb == '\0')
         verb = api_str(line, "action");
     if (count > 0)
         table_cellf(t, "%s%s%" PRIu64 " times", verb, *verb ? " " : "", count);
+    else if (t->is_tty && *change != '\0' && *why == '\0')
+        table_cellf(t, "%s %s (%s%s%s)", verb, api_str(line, "target"), change,
+                    *object ? " for " : "", object);
     else
         table_cellf(t, "%s %s%s%s", verb, api_str(line, "target"),
                     *why ? ": " : "", why);

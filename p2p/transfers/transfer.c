@@ -768,12 +768,19 @@ static void count_end(struct transfer *t)
     st->duration_sum_s += s;
 }
 
-/* Returns the name of the transfer's content for log messages. */
+/* Returns the name of the transfer's content for log messages, which people search for. */
+#define LOG_NAME_SIZE (HASH_SHORT_SIZE + STORE_NAME_MAX + sizeof " ()")
 static const char *log_name(const struct transfer *t,
-                            char hash[static HASH_SHORT_SIZE])
+                            char out[static LOG_NAME_SIZE])
 {
+    const char *name = t->name[0] != '\0' ? t->name : t->tag;
+    char hash[HASH_SHORT_SIZE];
+
+    if (t->import != NULL)
+        return t->import->saved.url;
     hash_format_short(&t->hash, hash);
-    return t->import != NULL ? t->import->saved.url : hash;
+    snprintf(out, LOG_NAME_SIZE, *name != '\0' ? "%s (%s)" : "%s", hash, name);
+    return out;
 }
 
 /* Returns the prefix that the log lines of an API request have, or "". */
@@ -787,8 +794,8 @@ static const char *log_request(const struct transfer *t,
 
 static void log_end(const struct transfer *t)
 {
-    char hash[HASH_SHORT_SIZE], request[LOG_REQUEST_SIZE];
-    const char *h = log_name(t, hash);
+    char name[LOG_NAME_SIZE], request[LOG_REQUEST_SIZE];
+    const char *h = log_name(t, name);
 
     /* The node is stopping. This end is not saved, so the transfer has not failed. */
     if (t->transfers->is_closing && t->err == ERR_CLOSED)
@@ -980,8 +987,8 @@ static bool may_retry(const struct transfer *t, enum err e)
 
 static void log_retry(const struct transfer *t, uint64_t pause)
 {
-    char hash[HASH_SHORT_SIZE], request[LOG_REQUEST_SIZE];
-    const char *h = log_name(t, hash);
+    char name[LOG_NAME_SIZE], request[LOG_REQUEST_SIZE];
+    const char *h = log_name(t, name);
 
     log_info(LOG_BLOBS,
              "%stransfer %" PRIu64

@@ -655,6 +655,8 @@ void handle_login(struct call *c)
     read_text(&in, "machine", 1, MACHINE_NAME_MAX, p->machine);
     if (*code != '\0' && p->password[0] == '\0')
         json_in_refuse(&in, "password", "a new password is required");
+    if (*code != '\0' || p->new_password[0] != '\0')
+        call_name_change(c, "password");
     if (json_in_end(&in))
         start_login(c, code);
     explicit_bzero(code, sizeof code);

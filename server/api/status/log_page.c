@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "crypto/hash.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/logs/collect.h"
@@ -133,6 +134,7 @@ bool read_log_filter(struct call *c, struct log_filter *out)
 {
     const char *levels[LOG_OFF], *subject = uri_param(&c->uri, "subject");
     const char *text = uri_param(&c->uri, "text");
+    struct hash hash;
     int level;
 
     for (int i = 0; i < LOG_OFF; i++)
@@ -145,6 +147,9 @@ bool read_log_filter(struct call *c, struct log_filter *out)
         snprintf(out->text, sizeof out->text, "%s", text) > LOG_FILTER_TEXT_MAX)
         return refuse_param(c, "text", "the text must not exceed %d bytes",
                             LOG_FILTER_TEXT_MAX);
+    /* Log lines abbreviate hashes and node ids. */
+    if (hash_parse(out->text, &hash) == ERR_OK)
+        hash_format_short(&hash, out->text);
     for (int i = 0; i < LOG_SUBJECT_COUNT && subject != NULL; i++)
         if (strcmp(subject, log_subject_name((enum log_subject)i)) == 0)
             out->subject = i;

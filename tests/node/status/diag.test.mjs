@@ -42,6 +42,16 @@ test('a long poll returns the next log line, and each line only once', async (t)
   assert.deepEqual(items.filter(({ seq }) => seq <= last), []);
 });
 
+test('the log lines of a transfer can be found by its name and by its complete hash', async (t) => {
+  const [source, node] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+  const { hash } = await source.addBytes(Buffer.from('a report'));
+  await node.fetch({ hash, peers: [source.peer], name: 'report.pdf' });
+  for (const text of ['report.pdf', hash]) {
+    await until(`${text} is found`, async () => (await node.api('GET', `/logs?subject=blobs&text=${text}`)).items
+      .some((line) => line.text.includes(`of ${hash.slice(0, 10)} (report.pdf): completed`)));
+  }
+});
+
 test('the diagnostic report has its sections and no secrets', async (t) => {
   const node = await Firnd.start(t, { cluster: secret });
   const token = await node.newToken('x', 'admin');
