@@ -1,6 +1,7 @@
 /* The settings of an embedded node, and the choice of its cluster. The first match applies:
  *
- *     the program sets cluster.secret    the cluster of that secret, as in firnd
+ *     the program sets cluster.secret    the cluster of that secret, with the directory's member
+ *                                        list if that has the same secret, as in firnd
  *     the directory has a member list    that cluster, without Raft
  *     otherwise                          no cluster */
 #include <errno.h>

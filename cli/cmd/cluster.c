@@ -1218,7 +1218,11 @@ static const struct cmd cluster_subcommands[] = {
      .help =
          "Create a cluster with this node as its first member, and print the\n"
          "command that another node runs to join. The content of the shared\n"
-         "documents is carried over into the new cluster.",
+         "documents is carried over into the new cluster.\n"
+         "\n"
+         "With the setting cluster.secret, the command gives that cluster a\n"
+         "member list, and keeps its content. Run it on one node, and let all\n"
+         "others join. Remove the setting only afterwards.",
      .options = code_options,
      .max_args = 1,
      .exec = cmd_cluster_new},

@@ -421,7 +421,7 @@ static bool admit_conn(struct peers *p, struct conn *c)
         return false;
     if (strcmp(conn_alpn(c), NODE_ALPN) == 0 && !conn_was_dialled(c) &&
         strangers_is_refused(p, conn_peer(c))) {
-        conn_close(c, NODE_CLOSE_REMOVED, STRANGERS_REASON);
+        conn_close(c, NODE_CLOSE_REMOVED, strangers_reason(p));
         return false;
     }
     if (strcmp(conn_alpn(c), NODE_ALPN) == 0 && conn_was_dialled(c) &&

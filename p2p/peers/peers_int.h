@@ -468,7 +468,8 @@ void clones_check(struct peers *p, const struct core_action *a);
 
 /* ---- strangers.c --------------------------------------------------------*/
 
-#define STRANGERS_REASON "it needs the same cluster.secret as this node"
+/* The reason with which this node closes the connection of a refused node. */
+const char *strangers_reason(const struct peers *p);
 
 /* Dial the addresses whose time has come. */
 void strangers_dial(struct peers *p);

@@ -204,6 +204,9 @@ void strangers_dial(struct peers *p)
 
 bool strangers_is_refused(const struct peers *p, const struct node_id *id)
 {
+    /* A refusal from before this node joined its cluster no longer counts. */
+    if (p->cfg.members != NULL)
+        return false;
     if (core_peer(p->core, id) != NULL)
         return false; /* another source has found it */
     LIST_FOREACH (it, tmp, &p->strangers.all) {
@@ -213,6 +216,15 @@ bool strangers_is_refused(const struct peers *p, const struct node_id *id)
             return true;
     }
     return false;
+}
+
+const char *strangers_reason(const struct peers *p)
+{
+    if (p->cfg.members != NULL)
+        return "it is not a member of this cluster";
+    return *p->cfg.cluster_secret != '\0'
+               ? "it needs the same cluster.secret as this node"
+               : "it is not in a cluster with this node";
 }
 
 static void refuse_stranger(struct link *l, const char *why)
@@ -228,7 +240,7 @@ static void refuse_stranger(struct link *l, const char *why)
         log_warn(LOG_PEERS, "discovery.static: node %s at %s is rejected: %s",
                  id, at, why);
     }
-    link_close(l, NODE_CLOSE_REMOVED, STRANGERS_REASON);
+    link_close(l, NODE_CLOSE_REMOVED, strangers_reason(l->peers));
 }
 
 void strangers_greet(struct link *l)
@@ -283,11 +295,11 @@ static void check_proof(struct link *l, const struct node_frame *f)
     if (node_read_member(f, &got) != ERR_OK || !hash_equal_secret(&got, &want))
         refuse_stranger(
             l, *secret != '\0'
-                   ? "it has a different cluster.secret"
+                   ? "it does not have the same cluster.secret"
                    : "it is in a cluster that this node has not joined");
     else if (*secret == '\0' && !addr_is_local(&l->remote))
-        refuse_stranger(l, "its address is public, so both nodes need the same "
-                           "cluster.secret");
+        refuse_stranger(
+            l, "its address is public, and this node is not in a cluster");
     else
         link_begin(l);
 }
@@ -308,8 +320,7 @@ void strangers_hear(struct link *l)
         }
         if (at == 0 &&
             (f.type != NODE_MSG_HELLO || node_read_hello(&f, &h) != ERR_OK)) {
-            refuse_stranger(l,
-                            "it cannot prove that it knows the cluster.secret");
+            refuse_stranger(l, "it did not begin with a valid greeting");
             return;
         }
         at += used;

@@ -403,7 +403,7 @@ static enum err merge_ticket(struct node_access *a,
     return ERR_OK;
 }
 
-/* If any peer may read, the ticket needs no grant. The exception is a blob when cluster.secret is set:
+/* If any peer may read, the ticket needs no grant. The exception is a blob in a cluster of cluster.secret:
  * if that blob is also a document value, non-members need its ticket. */
 static struct access_ticket omit_needless_grant(const struct node *n,
                                                 const struct access_ticket *t)
@@ -411,7 +411,7 @@ static struct access_ticket omit_needless_grant(const struct node *n,
     struct access_ticket out = *t;
 
     if (node_access_rule(n) == ACCESS_ANYONE &&
-        (t->is_doc || *n->config->cluster_secret == '\0'))
+        (t->is_doc || n->cluster.now != NULL || !node_has_cluster(n)))
         out.expires_ms = 0;
     return out;
 }

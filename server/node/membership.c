@@ -323,6 +323,16 @@ static void on_member_presented(const struct node_id *id, void *arg)
                  "cannot revoke an invitation that a member has used");
 }
 
+/* A member list that has adopted cluster.secret prevails over the setting. Any other list is refused
+ * while the setting exists. */
+static bool contradicts_setting(const struct node *n,
+                                const struct join_cluster *c)
+{
+    const char *secret = n->config->cluster_secret;
+
+    return *secret != '\0' && strcmp(secret, c->secret) != 0;
+}
+
 enum err node_cluster_open(struct node *n, struct errmsg *em)
 {
     struct join_config cfg = {.loop = n->loop,
@@ -338,11 +348,13 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
 
     if (e == ERR_OK)
         e = load_cluster(n, em);
-    if (n->cluster.now != NULL && *n->config->cluster_secret != '\0') {
-        log_warn(LOG_NODE,
-                 "cluster.secret is set, so this node has left the "
-                 "cluster %s",
-                 n->cluster.now->name);
+    if (n->cluster.now != NULL && contradicts_setting(n, n->cluster.now)) {
+        log_warn(
+            LOG_NODE,
+            "cluster.secret differs from the secret of the cluster %s, so this "
+            "node ignores that cluster's member list; to return to it, remove "
+            "the setting",
+            n->cluster.now->name);
         free_cluster(n->cluster.now);
         n->cluster.now = NULL;
     }
@@ -483,9 +495,8 @@ static void start_change(struct cluster_change *x)
         return;
     }
     n->cluster.is_superseded = true;
-    docs_change_cluster(
-        n->docs, x->next != NULL ? x->next->secret : n->config->cluster_secret,
-        x->keeps_documents, on_documents, x);
+    docs_change_cluster(n->docs, x->next != NULL ? x->next->secret : "",
+                        x->keeps_documents, on_documents, x);
 }
 
 /* On failure, calls `done` and returns NULL. */
@@ -496,11 +507,7 @@ static struct cluster_change *new_change(struct node *n, cluster_done_fn *done,
     struct errmsg em = {0};
     enum err e = ERR_OK;
 
-    if (*n->config->cluster_secret != '\0') {
-        err_set(&em, "This node's cluster is defined by the setting "
-                     "cluster.secret. Remove that setting first.");
-        e = ERR_CONFLICT;
-    } else if (n->cluster.is_changing) {
+    if (n->cluster.is_changing) {
         err_set(&em, "This node is already creating, joining or leaving a "
                      "cluster. Try again when that has finished.");
         e = ERR_BUSY;
@@ -563,19 +570,56 @@ static enum err add_prepared_codes(const struct node *n,
     return e;
 }
 
+/* Returns ERR_CONFLICT if this node has a cluster.secret that a new member list cannot adopt. */
+static enum err check_adoption(const struct node *n, struct errmsg *em)
+{
+    const char *secret = n->config->cluster_secret;
+    size_t len = strlen(secret);
+
+    /* A second list with the same secret could be taken for the first. */
+    if (len > 0 && n->cluster.now != NULL)
+        err_set(em, "This node was removed from that cluster. Join it again, "
+                    "or remove the setting and "
+                    "restart the node to create another cluster.");
+    else if (len > CLUSTER_SECRET_MAX || !utf8_is_text(secret, len))
+        err_set(em,
+                "A member list cannot adopt a secret that is longer than %d "
+                "bytes, or that contains a "
+                "control character such as a line end. Keep the setting; a "
+                "cluster with another "
+                "secret would start without images.",
+                CLUSTER_SECRET_MAX);
+    else
+        return ERR_OK;
+    return ERR_CONFLICT;
+}
+
+/* The ids of the shared documents, and the publishers' signatures, derive from the secret. A list
+ * that adopts cluster.secret therefore continues that cluster. */
+static void choose_secret(const struct node *n,
+                          char out[static CLUSTER_SECRET_MAX + 1])
+{
+    uint8_t bytes[SECRET_BYTES];
+
+    if (*n->config->cluster_secret != '\0') {
+        snprintf(out, CLUSTER_SECRET_MAX + 1, "%s", n->config->cluster_secret);
+        return;
+    }
+    rng_bytes(bytes, sizeof bytes);
+    base64_format(bytes, sizeof bytes, out);
+    explicit_bzero(bytes, sizeof bytes);
+}
+
 static enum err create_cluster(const struct node *n, const char *name,
                                struct join_cluster *c)
 {
-    uint8_t secret[SECRET_BYTES];
     char short_name[NODE_NAME_MAX + 1];
     struct hash id;
     enum err e;
 
     join_short_name(n->name, short_name);
     utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
-    rng_bytes(secret, sizeof secret);
-    base64_format(secret, sizeof secret, c->secret);
-    explicit_bzero(secret, sizeof secret);
+    choose_secret(n, c->secret);
     join_cluster_id(c->secret, &id);
     e = members_new(&id, &n->key.id, &c->members);
     if (e == ERR_OK)
@@ -592,6 +636,7 @@ static void found_cluster(struct node *n, const char *name,
                           cluster_done_fn *done, void *arg)
 {
     struct cluster_change *x = new_change(n, done, arg);
+    struct errmsg em = {0};
     enum err e;
 
     if (x == NULL)
@@ -601,12 +646,14 @@ static void found_cluster(struct node *n, const char *name,
         return;
     }
     x->next = calloc(1, sizeof *x->next);
-    e = x->next == NULL ? ERR_NOMEM : create_cluster(n, name, x->next);
+    e = x->next == NULL ? ERR_NOMEM : check_adoption(n, &em);
+    if (e == ERR_OK)
+        e = create_cluster(n, name, x->next);
     if (e == ERR_OK && prepared != NULL)
         e = add_prepared_codes(n, prepared, x->next->members);
     if (e != ERR_OK) {
         free_cluster(x->next);
-        end_change(x, e, &(struct errmsg){0});
+        end_change(x, e, &em);
         return;
     }
     x->keeps_documents = true;
@@ -630,6 +677,13 @@ static void on_joined(const struct join_result *r, void *arg)
     static const struct errmsg is_clone = {
         "The inviting node has the same key as this one. Run `sudo firn "
         "cluster join --new-identity INVITATION` with a new invitation."};
+    static const struct errmsg has_other_secret = {
+        "The cluster has admitted this node, but its secret differs from this "
+        "node's "
+        "cluster.secret. To join without this node's images, remove the "
+        "setting, restart the "
+        "node, and join again. Otherwise, run `firn cluster remove` on a "
+        "member."};
     struct cluster_change *x = arg;
     const struct join_cluster *c = r->cluster;
     const struct errmsg *em = &r->em;
@@ -651,6 +705,10 @@ static void on_joined(const struct join_result *r, void *arg)
         node_id_equal(&r->from->id, &x->node->key.id)) {
         e = ERR_ACCESS;
         em = &is_clone;
+    }
+    if (e == ERR_OK && contradicts_setting(x->node, c)) {
+        e = ERR_CONFLICT;
+        em = &has_other_secret;
     }
     if (e == ERR_OK) {
         x->next = calloc(1, sizeof *x->next);
@@ -935,18 +993,30 @@ static void leave_when_linked(struct timer *t, void *arg)
     start_change(x);
 }
 
+enum err cluster_check_leave(const struct node *n, struct errmsg *em)
+{
+    if (*n->config->cluster_secret == '\0')
+        return ERR_OK;
+    err_set(em, "The node cannot leave while the setting exists. Remove it, "
+                "and restart the node.");
+    return ERR_CONFLICT;
+}
+
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
 {
     struct cluster_change *x = new_change(n, done, arg);
+    struct errmsg em = {0};
     enum err e;
 
     if (x == NULL)
         return;
-    e = n->cluster.now == NULL
-            ? ERR_NOT_FOUND
-            : timer_new(n->loop, leave_when_linked, x, &x->timer);
+    e = cluster_check_leave(n, &em);
+    if (e == ERR_OK)
+        e = n->cluster.now == NULL
+                ? ERR_NOT_FOUND
+                : timer_new(n->loop, leave_when_linked, x, &x->timer);
     if (e != ERR_OK) {
-        end_change(x, e, &(struct errmsg){0});
+        end_change(x, e, &em);
         return;
     }
     x->deadline_ms = loop_now_ms(n->loop) + LEAVE_WAIT_MS;
@@ -959,8 +1029,12 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
 static enum err check_cluster(const struct node *n, struct errmsg *em)
 {
     if (n->cluster.now == NULL && *n->config->cluster_secret != '\0') {
-        err_set(em, "This cluster has no member list: every node with the same "
-                    "cluster.secret is a member.");
+        err_set(
+            em,
+            "This cluster has no member list: every node with the same "
+            "cluster.secret is a member. To use invitations, keep the setting, "
+            "and run `firn cluster new` on one node; the cluster keeps its "
+            "content.");
         return ERR_CONFLICT;
     }
     if (node_awaits_cluster(n)) {

@@ -28,7 +28,8 @@ struct timer;
 /* A cluster with a member list is created by cluster_new() and joined with an invitation. It
  * is stored in the file "cluster" of the data directory. A node without a member list belongs
  * to the cluster defined by its cluster.secret setting. If that setting is empty too, the node
- * belongs to the implicit cluster of all nodes that have no secret. */
+ * belongs to the implicit cluster of all nodes that have no secret. A node that has both a list and
+ * the setting uses the list only if it has the same secret. */
 struct node_cluster {
     struct join_cluster *now; /* NULL if there is no member list */
     struct join *join;
@@ -81,9 +82,10 @@ const struct cluster_member *node_next_member(const struct node *n, size_t *it);
 const char *node_name_of(const struct node *n, const struct node_id *id);
 
 /* Create a cluster with this node as its only member. The entries of the shared documents are
- * copied into the new cluster. On failure `em` explains the cause.
+ * copied into the new cluster. With cluster.secret, the member list adopts that secret, and the
+ * documents stay. On failure `em` explains the cause.
  *   ERR_EXISTS     the node already belongs to a cluster
- *   ERR_CONFLICT   the setting cluster.secret determines its cluster
+ *   ERR_CONFLICT   the member list would not have the secret in cluster.secret
  *   ERR_BUSY       another change is running
  *   ERR_CLOSED     p2p is off */
 typedef void cluster_done_fn(enum err e, const struct errmsg *em, void *arg);
@@ -109,9 +111,12 @@ void cluster_join(struct node *n, const char *code,
                   const struct join_addrs *chosen, cluster_done_fn *done,
                   void *arg);
 
-/* Leave the cluster and notify the members. Waits up to 3 s for a link to a member. Fails
- * with ERR_NOT_FOUND if the node has no member list, or with ERR_ACCESS as described for
- * cluster_remove(). */
+/* Returns ERR_CONFLICT if the setting cluster.secret would keep this node in its cluster. */
+ERR_RESULT enum err cluster_check_leave(const struct node *n,
+                                        struct errmsg *em);
+/* Leave the cluster and notify the members. Waits up to 3 s for a link to a member. Fails as
+ * cluster_check_leave() does, with ERR_NOT_FOUND if the node has no member list, or with
+ * ERR_ACCESS as described for cluster_remove(). */
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 
 struct invitation_terms {

@@ -322,6 +322,8 @@ static void leave_run(void *arg)
     job->id = job->job.node->key.id;
     if (job->renews_identity)
         job_finish(&job->job, renew_identity(job->job.daemon, &job->job.em));
+    else if (cluster_check_leave(job->job.node, &job->job.em) != ERR_OK)
+        job_finish(&job->job, ERR_CONFLICT);
     else if (job->returns_report || !job->is_forced)
         check_loss(job, loss_is_known, begin_leaving);
     else

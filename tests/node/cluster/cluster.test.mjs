@@ -2,15 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 
-import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { code as exit } from '../lib/cli.mjs';
+import { admit, formCluster, startNode, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { clusterId, newPublisher } from '../lib/signing.mjs';
 import { timed } from '../lib/speed.mjs';
 import { untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -356,11 +359,81 @@ test('each request of a set-up over REST can be sent twice', async (t) => {
   assert.equal((await birch.api('GET', '/docs/metadata')).id, id);
 });
 
-test('with cluster.secret, the settings determine the cluster', async (t) => {
-  const node = await Firnd.start(t);
-  for (const args of [['new'], ['invite'], ['remove', node.id]]) {
-    const { code, err } = await node.cli(['cluster', ...args]);
-    assert.notEqual(code, 0);
-    assert.match(err, args[0] === 'remove' ? /./ : /cluster\.secret/);
+test('a cluster of cluster.secret gets a member list, and keeps its content', async (t) => {
+  const publisher = newPublisher(t);
+  const cluster = 'open sesame';
+  const options = (name, dir = tempDir(t)) => ({ name, dir, args: [`--trust.publishers=${publisher.entry()}`] });
+  const own = [options('atlas'), options('birch')];
+  let [atlas, birch] = await Promise.all(own.map((it) => start(t, { ...it, cluster })));
+  await birch.connect(atlas.peer);
+  const disk = join(tempDir(t), 'disk');
+  for (const [node, name] of [[atlas, 'db'], [birch, 'web']]) {
+    writeFileSync(disk, name.repeat(5000));
+    await node.succeed(['images', 'add', `${name}:1`, disk, '--copies', '1', '--sign', publisher.file]);
+    await node.succeed(['add', '--name', `${name}.txt`, disk]);
+    await node.api('PUT', `/docs/metadata/entries/${name}`, { body: name });
   }
+  const contentOf = async (node) => ({
+    images: (await node.api('GET', '/images')).items.map((it) => `${it.name}:${it.version} ${it.hash}`),
+    files: (await node.api('GET', '/files')).items.map((it) => it.name),
+    documents: (await node.api('GET', '/docs')).items.map((it) => `${it.name} ${it.id}`).sort(),
+    keys: (await node.api('GET', '/docs/metadata/entries')).items.map((it) => it.key),
+    signedFor: await clusterId(node),
+  });
+  const before = await until('both nodes list everything', async () => {
+    const [mine, theirs] = await Promise.all([atlas, birch].map(contentOf));
+    return [mine.images, mine.files, mine.keys].every((list) => list.length === 2) && isDeepStrictEqual(mine, theirs) && mine;
+  });
+  const assertKept = async () => {
+    await until('both nodes list each other', () => areTogether([atlas, birch]));
+    for (const node of [atlas, birch]) {
+      assert.equal((await node.api('GET', '/cluster')).state, 'member');
+      assert.deepEqual(await contentOf(node), before);
+      for (const name of ['db', 'web'])
+        assert.equal(String(await node.api('GET', `/images/${name}/1/disk`)), name.repeat(5000));
+    }
+  };
+
+  await atlas.fails(['cluster', 'invite'], exit.failed, /keep the setting, and run `firn cluster new`/);
+  const invitation = await atlas.quiet('cluster', 'new');
+  assert.deepEqual(await contentOf(atlas), before);
+  assert.doesNotMatch((await birch.succeed(['cluster', 'join', invitation])).err, /does not list|as blobs/);
+  await assertKept();
+  await untilVoters([atlas, birch], 1);
+  await birch.succeed(['kv', 'set', 'motd', 'hello']);
+  await birch.fails(['cluster', 'leave', '--yes'], exit.failed, /cannot leave while the setting exists/);
+
+  // The list prevails with the setting, and without it.
+  await Promise.all([atlas, birch].map((node) => node.stop()));
+  [atlas, birch] = await Promise.all([start(t, { ...own[0], cluster, listen: atlas.p2p[0] }), start(t, own[1])]);
+  await assertKept();
+  await until('the keys are available', async () => (await birch.cli(['kv', 'get', 'motd'])).out === 'hello');
+
+  const cedar = await start(t, { cluster: 'another secret' });
+  const documents = await cedar.api('GET', '/docs/metadata');
+  await cedar.fails(['cluster', 'join', await atlas.quiet('cluster', 'invite')], exit.failed, /its secret differs/);
+  assert.equal((await cedar.api('GET', '/docs/metadata')).id, documents.id);
+  await birch.stop();
+  birch = await start(t, { ...own[1], cluster: 'another secret' });
+  await birch.untilLogged(/ignores that cluster's member list/);
+  for (const node of [birch, cedar]) assert.equal((await node.api('GET', '/cluster')).state, 'secret');
+});
+
+test('a member list does not adopt a secret that it cannot store', async (t) => {
+  const node = await Firnd.start(t, { cluster: 'sesame\n' });
+  await node.fails(['cluster', 'new'], exit.failed, /control character/);
+  assert.equal((await node.api('GET', '/cluster')).state, 'secret');
+});
+
+test('a node without cluster.secret never blames that setting for a refusal', async (t) => {
+  const [member, admitted] = await Promise.all([start(t), start(t, { dir: tempDir(t) })]);
+  await formCluster([member, admitted]);
+  // The state of a container that has been admitted, but has not received the response yet.
+  await admitted.stop();
+  const dir = tempDir(t);
+  copyFileSync(join(admitted.dir, 'key'), join(dir, 'key'));
+  const host = await start(t, { dir, discovery: ['static'], args: [`--discovery.static=${member.p2p[0]}`] });
+  await host.untilLogged(/is rejected: it is in a cluster that this node has not joined/);
+  await member.untilLogged(/it is not in a cluster with this node/);
+  assert.doesNotMatch(host.log + member.log, /cluster\.secret/);
 });

@@ -79,7 +79,8 @@ function Waiting({ invitation: { id, code, expires, reusable, consumer } }) {
 export async function addNode(options = {}) {
   if (node.value?.cluster.state === 'secret') {
     ask({ title: 'Add a node', body: html`<p>This cluster has no invitations. To add a node, start
-      it with the same value of the setting <code>cluster.secret</code>.</p>` });
+      it with the same value of the setting <code>cluster.secret</code>. To use invitations, keep the setting,
+      and run <code>firn cluster new</code> on one node.</p>` });
     return;
   }
   const invitation = await call('POST', routes.invitations(), options);
