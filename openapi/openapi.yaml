@@ -5708,7 +5708,7 @@ paths:
           description: Only lines of this level and above.
           schema: {type: string, enum: [debug, info, warn, error], default: debug}
         - {name: subject, in: query, description: Only lines from this component., schema: {$ref: "#/components/schemas/LogSubject"}}
-        - {name: text, in: query, description: "Only lines that contain this string, such as a request id. The case of ASCII letters is ignored.", schema: {type: string, maxLength: 200}, example: 3fa2c1-88}
+        - {name: text, in: query, description: "Only lines that contain this string, such as a request id. The case of ASCII letters is ignored. A complete hash or node id also matches its abbreviation.", schema: {type: string, maxLength: 200}, example: 3fa2c1-88}
         - name: since
           in: query
           description: |
@@ -5784,8 +5784,8 @@ paths:
       summary: A diagnostic report for troubleshooting
       description: |
         Combines the responses of several other operations in one document. The report contains
-        no passwords, tokens, keys or `cluster.secret`, but it does contain node names and
-        addresses.
+        no passwords, tokens, keys or `cluster.secret`, but it does contain node names,
+        addresses, and the names of transferred files.
       parameters:
         - name: download
           in: query
@@ -6259,6 +6259,9 @@ paths:
       description: |
         The new cluster keeps the contents of the node's shared documents. A member of a cluster
         responds with `409` and `cluster_exists`, unless `if_needed` applies.
+
+        With the setting `cluster.secret`, the cluster adopts that secret, and keeps its images, files and
+        documents. The other nodes with that secret then need an invitation.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -6864,17 +6867,20 @@ paths:
       tags: [cluster]
       summary: Change settings on all nodes of the cluster, or on nodes with a label
       description: |
-        All values are validated before any is written. Each node applies them within a second;
-        its own file, environment and flags take precedence. A node that loses contact with all
-        other nodes within two minutes reverts to its previous settings, and reports this in
-        `getConfig`.
+        The node checks the values against the settings of each selected member. It responds with `409`
+        and `setting_refused`, and changes nothing, in these cases:
 
-        `data_dir` and the groups `node`, `cluster`, `http`, `p2p`, `discovery` and `access` can
-        only be set locally.
+        - A value conflicts with another setting on a full member, or on all selected members.
+        - `label` selects one node by its id, and that node's file, environment or flags set the value.
+          A limit from `patchLimits` has the same effect, except on the node that receives this request,
+          where the new value replaces that limit.
 
-        Of several changes with the same `If-Match`, one succeeds. The values are written one by
-        one. If another client changes one of these settings meanwhile, the response is 412, and
-        the values before that one remain written.
+        Otherwise the values are stored, and `not_applied` names the members that keep another value.
+        Each node applies the values within a second. A node that loses contact with all other nodes
+        within two minutes reverts to its previous settings, and reports this in `getConfig`. That
+        operation also says which settings are `shareable`.
+
+        Of several changes with the same `If-Match`, one succeeds. Up to 126 values are written atomically.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -6905,10 +6911,21 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [at_start]
+                required: [at_start, not_applied, not_applied_count]
                 properties:
                   at_start: {type: array, items: {type: string}, description: Settings that take effect only after a restart.}
-              example: {at_start: []}
+                  not_applied:
+                    type: array
+                    description: The values that a selected member does not use, or may not use; at most 20.
+                    items:
+                      type: object
+                      required: [node, name, message]
+                      properties:
+                        node: {type: string, description: The id of the member.}
+                        name: {type: string, description: The name of the setting.}
+                        message: {type: string, description: A sentence that names the member and the reason.}
+                  not_applied_count: {type: integer, format: int64, description: The number of all such values.}
+              example: {at_start: [], not_applied: [], not_applied_count: 0}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
@@ -9069,7 +9086,7 @@ components:
       properties:
         upload_bytes_per_s: {$ref: "#/components/schemas/Rate"}
         download_bytes_per_s: {$ref: "#/components/schemas/Rate"}
-    RatePatch: {type: [integer, string, "null"], format: int64, minimum: 0, maximum: 17179869184, description: "Bytes per second, or a string with a unit such as `10MB/s`; 0: no limit; null: the value of the settings."}
+    RatePatch: {type: [integer, string, "null"], format: int64, minimum: 0, maximum: 17179869184, description: "Bytes per second, or a string with a unit such as `10MB/s` or `80 Mbit/s`; 0: no limit; null: the value of the settings."}
     RatesPatch:
       type: [object, "null"]
       properties:
@@ -9097,6 +9114,7 @@ components:
           readOnly: true
           allOf: [{$ref: "#/components/schemas/Rates"}]
           description: Current total limits of the node, with the schedule and slow mode applied.
+        clock: {type: string, readOnly: true, description: "The node's local time, to which the schedule refers, such as `Mon 14:05 CET`."}
         slow_mode: {type: boolean, description: "While true, `slow_mode_limits` cap the total limits, including those of the schedule."}
         slow_mode_limits: {$ref: "#/components/schemas/Rates", description: The default is 1 MB/s in each direction.}
     LimitsPatch:
@@ -11795,6 +11813,7 @@ components:
         - cluster_not_drained
         - login_ends_here
         - cannot_listen
+        - setting_refused
         - no_cluster
         - config_not_found
         - config_limit

@@ -164,9 +164,7 @@ static const struct advice {
     {"cluster_exists", HIDE,
      "To add a node, run `firn cluster invite`. To change clusters, run `firn "
      "cluster leave` first."},
-    {"cluster_secret", HIDE,
-     "To add a node, set the same cluster.secret on that node. To use "
-     "invitations instead, remove the setting and restart the node."},
+    {"cluster_secret", SHOW, "`firn cluster ls` shows the state of this node."},
     {"cluster_refused", SHOW,
      "To create a new invitation, run `firn cluster invite` on a member. Add "
      "--consumer if the node is to be a consumer."},
@@ -185,6 +183,9 @@ static const struct advice {
      "directory. Other users need sudo, `firn login`, or FIRN_TOKEN from "
      "`firn token new NAME`."},
     {"cannot_listen", SHOW, "See `firn help remote enable`."},
+    {"setting_refused", SHOW,
+     "Nothing was changed. `firn config ls` shows a node's values and their "
+     "sources."},
     {"no_cluster", HIDE, "`firn cluster new` creates one."},
     {"kv_not_found", HIDE, "See `firn kv ls`."},
     {"kv_no_majority", SHOW,

@@ -1,5 +1,6 @@
 /* firn config: the settings of the node, and the settings that the cluster
  * shares. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -158,27 +159,17 @@ static enum err send_changes(struct cli *c, const char *label, json_t *values,
     return api_call(c, "PATCH", SHARED_PATH, body, answer, em);
 }
 
-/* Each node combines the values with its own settings, so a conflict appears only after the
- * write. The check covers only the node that responds. */
-static enum err check_applied(struct cli *c, json_t *values, struct errmsg *em)
+static void warn_not_applied(const json_t *answer)
 {
-    json_auto_t *v = api_hint(c, "/api/v1/config");
-    const char *trouble = api_str(v, "trouble"), *name;
-    json_t *value;
+    const json_t *listed = json_object_get(answer, "not_applied"), *item;
+    uint64_t count = api_u64(answer, "not_applied_count", 0);
+    size_t i;
 
-    json_object_foreach(values, name, value)
-    {
-        if (strstr(trouble, name) == NULL)
-            continue;
-        err_set(em,
-                "The change is stored, but this node cannot apply it: %s\n"
-                "Set the other setting too, or undo the change.",
-                trouble);
-        return ERR_CONFLICT;
-    }
-    if (*trouble != '\0')
-        cli_warn("This node cannot apply another shared setting: %s", trouble);
-    return ERR_OK;
+    json_array_foreach(listed, i, item)
+        cli_warn("%s", api_str(item, "message"));
+    if (count > json_array_size(listed))
+        cli_warn("The change does not apply in %" PRIu64 " more cases.",
+                 count - json_array_size(listed));
 }
 
 /* The values are keys of the cluster, which neither a consumer nor a forwarded request may write.
@@ -267,8 +258,7 @@ static enum err change_settings(struct cli *c, const struct opts *o,
         c, "%s takes effect when firnd restarts", json_string_value(name));
     if (e == ERR_OK && !is_removed && opts_has(o, "label"))
         labels_warn_unmatched_one(c, opts_value(o, "label"));
-    if (e == ERR_OK)
-        e = check_applied(c, values, em);
+    warn_not_applied(answer);
     return cli_result(e, em, "config %s", is_removed ? "rm" : "set");
 }
 
@@ -315,10 +305,17 @@ static const struct cmd config_subcommands[] = {
      .summary = "change settings of one or more nodes",
      .help =
          "Change settings of this node or, with --all or --label, of several\n"
-         "nodes. Most settings take effect immediately; the command reports\n"
-         "those that require a restart of firnd. A node's own configuration\n"
-         "file, environment variables and flags take precedence over values\n"
-         "set with this command.\n"
+         "nodes. The values are stored in the cluster, so the command needs a\n"
+         "cluster with a member list; `firn cluster new` creates one. Only\n"
+         "the settings that `firnd --help-settings` marks as shared can be\n"
+         "set. Most take effect immediately; the command reports those that\n"
+         "require a restart of firnd.\n"
+         "\n"
+         "A node's own configuration file, environment variables and flags\n"
+         "take precedence. For one node, the command then fails and changes\n"
+         "nothing; for several nodes, it names those that keep their value.\n"
+         "It also fails if a value conflicts with another setting. A limit\n"
+         "for this node replaces one that `firn limits` has set.\n"
          "\n"
          "If a node loses contact with all other nodes within two minutes of\n"
          "a change to peers.* or topology.interval, it reverts that change.",

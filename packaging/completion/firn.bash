@@ -47,7 +47,7 @@ _firn()
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --temporary --register --unregister --url --node --json --quiet --verbose --help " ;;
         images\ commit) kind=files; options=" --os --arch --description --label --copies --sign --unsigned --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --from --sign --expires --unsigned --wait --preload --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
-        images\ rollout) kind=images; options=" --where --all --background --foreground --status --pause --resume --remove --wait --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
+        images\ rollout) kind=images; options=" --where --on --all --background --foreground --status --pause --resume --remove --wait --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
         images\ history) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ rollback) kind=images; options=" --from --sign --expires --unsigned --wait --preload --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
         images\ sign) kind=images; options=" --sign --hash --url --node --json --quiet --verbose --help " ;;
@@ -251,6 +251,7 @@ _firn()
         images\ promote:--timeout) kind=nothing ;;
         images\ promote:--tolerate) kind=nothing ;;
         images\ rollout:--where) kind=nothing ;;
+        images\ rollout:--on) kind=nodes ;;
         images\ rollout:--timeout) kind=nothing ;;
         images\ rollout:--tolerate) kind=nothing ;;
         images\ rollback:--from) kind=nothing ;;

@@ -26,11 +26,8 @@ static bool read_number(const struct setting *s, const char *text,
 {
     switch (s->type) {
     case SETTING_SIZE:
-        /* A speed that is rounded to 0 would remove the limit. */
-        if (s->is_speed)
-            return units_parse_rate(text, out) &&
-                   (*out > 0 || strpbrk(text, "123456789") == NULL);
-        return units_parse_size(text, out);
+        return s->is_speed ? units_parse_rate(text, out)
+                           : units_parse_size(text, out);
     case SETTING_DURATION:
         return units_parse_ms(text, out);
     default:
@@ -905,13 +902,27 @@ void config_warn_slips(const struct config *c, struct config_warnings *w)
     warn_of_labels(&c->node_labels, w);
 }
 
-static enum err check_order(const char *low_name, uint64_t low,
-                            const char *high_name, uint64_t high,
-                            struct errmsg *em)
+static uint64_t read_bound(const struct config *c, const char *name,
+                           char text[static UNITS_TEXT_SIZE])
 {
-    if (low <= high)
+    const struct setting *s = &config_settings[config_find(name)];
+    uint64_t n = config_number(s, (const char *)c + s->offset);
+
+    (s->type == SETTING_DURATION ? units_format_ms : units_format_size)(n,
+                                                                        text);
+    return n;
+}
+
+/* Both settings are sizes, or both are durations. */
+static enum err check_order(const struct config *c, const char *low_name,
+                            const char *high_name, struct errmsg *em)
+{
+    char low[UNITS_TEXT_SIZE], high[UNITS_TEXT_SIZE];
+
+    if (read_bound(c, low_name, low) <= read_bound(c, high_name, high))
         return ERR_OK;
-    err_set(em, "%s is larger than %s", low_name, high_name);
+    err_set(em, "%s (%s) is larger than %s (%s)", low_name, low, high_name,
+            high);
     return ERR_INVALID;
 }
 
@@ -1127,14 +1138,11 @@ enum err config_check(const struct config *c, struct errmsg *em)
     if (e == ERR_OK)
         e = check_publishers(c, em);
     if (e == ERR_OK)
-        e = check_order("p2p.stream_window", c->quic.stream_window,
-                        "p2p.max_stream_window", c->quic.max_stream_window, em);
+        e = check_order(c, "p2p.stream_window", "p2p.max_stream_window", em);
     if (e == ERR_OK)
-        e = check_order("p2p.connection_window", c->quic.conn_window,
-                        "p2p.max_connection_window", c->quic.max_conn_window,
+        e = check_order(c, "p2p.connection_window", "p2p.max_connection_window",
                         em);
     if (e == ERR_OK)
-        e = check_order("peers.ping_interval", c->peers.ping_ms,
-                        "peers.dead_after", c->peers.dead_ms, em);
+        e = check_order(c, "peers.ping_interval", "peers.dead_after", em);
     return e;
 }

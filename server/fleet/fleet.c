@@ -16,6 +16,7 @@
 #include "server/fleet/import/imports.h"
 #include "server/fleet/kv/kv.h"
 #include "server/fleet/kv/labels.h"
+#include "server/fleet/kv/local_settings.h"
 #include "server/fleet/kv/member_expiry.h"
 #include "server/fleet/kv/settings.h"
 #include "server/fleet/modules.h"
@@ -189,6 +190,19 @@ const struct config *fleet_get_settings(const struct fleet *f)
     return is_open(f) ? node_settings_now(f->settings) : f->node->config;
 }
 
+static void report_local_settings(struct fleet *f)
+{
+    struct buf text;
+
+    buf_init(&text, HOST_REPORT_VALUE_MAX);
+    if (!node_is_listed(f->node) ||
+        local_settings_write(f->node, &text) != ERR_OK)
+        text.len = 0;
+    host_reports_update(f->reports, LOCAL_SETTINGS_REPORT,
+                        (struct slice){text.ptr, text.len});
+    buf_clear(&text);
+}
+
 void fleet_tick(struct fleet *f, uint64_t period_ms, bool is_watched)
 {
     if (!is_open(f))
@@ -198,6 +212,7 @@ void fleet_tick(struct fleet *f, uint64_t period_ms, bool is_watched)
     label_keys_tick(f->label_keys);
     if (f->access != NULL)
         cluster_access_tick(f->access);
+    report_local_settings(f);
     host_reports_tick(f->reports);
     rollouts_tick(f->rollouts, is_watched);
 }

@@ -217,8 +217,8 @@
       "To leave the cluster, send DELETE /api/v1/cluster.")                    \
     X(CLUSTER_SECRET, "cluster_secret", 409, false,                            \
       "The setting cluster.secret defines this node's cluster",                \
-      "To add a node, set the same cluster.secret on that node. To use "       \
-      "invitations instead, remove the setting and restart the node.")         \
+      "See `detail`. POST /api/v1/cluster gives the cluster a member list "    \
+      "and invitations, and keeps its content.")                               \
     X(CLUSTER_REFUSED, "cluster_refused", 403, false,                          \
       "The cluster refused the request",                                       \
       "See `detail` for the reason. To create a new invitation, run `firn "    \
@@ -249,6 +249,10 @@
     X(CANNOT_LISTEN, "cannot_listen", 409, false,                              \
       "The node cannot open the port",                                         \
       "Fix the cause that `detail` names, or choose another address.")         \
+    X(SETTING_REFUSED, "setting_refused", 409, false,                          \
+      "The setting would not take effect, so nothing was changed",             \
+      "See `detail` for the reason. Change dependent settings in one "         \
+      "request.")                                                              \
     X(NO_CLUSTER, "no_cluster", 409, false,                                    \
       "This operation requires a cluster with a member list",                  \
       "Run `firn cluster new`. It prints the command that adds other nodes.")  \

@@ -187,27 +187,37 @@ void node_limits_get(const struct node *n, struct saved_limits *out)
     out->slow_mode = *limits_slow_mode(l);
 }
 
-void node_limits_show(const struct saved_limits *s, char *where,
-                      struct config *c)
+bool *limits_find_inherited(struct limits_inherited *i, const char *name)
 {
     const struct {
         const char *name;
-        bool is_inherited;
+        bool *flag;
     } settings[] = {
-        {"limits.upload", s->inherited.total[LIMIT_UP]},
-        {"limits.download", s->inherited.total[LIMIT_DOWN]},
-        {"limits.per_peer_upload", s->inherited.per_peer[LIMIT_UP]},
-        {"limits.per_peer_download", s->inherited.per_peer[LIMIT_DOWN]},
-        {"limits.exempt_local", s->inherited.is_local_exempt},
+        {"limits.upload", &i->total[LIMIT_UP]},
+        {"limits.download", &i->total[LIMIT_DOWN]},
+        {"limits.per_peer_upload", &i->per_peer[LIMIT_UP]},
+        {"limits.per_peer_download", &i->per_peer[LIMIT_DOWN]},
+        {"limits.exempt_local", &i->is_local_exempt},
     };
 
-    c->limits = s->limits;
-    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
-        size_t at = config_find(settings[i].name);
+    for (size_t k = 0; k < sizeof settings / sizeof *settings; k++)
+        if (strcmp(name, settings[k].name) == 0)
+            return settings[k].flag;
+    return NULL;
+}
 
-        assert(at < config_settings_len);
-        if (!settings[i].is_inherited)
-            c->origin[at] = (struct config_origin){CONFIG_FILE, where};
+void node_limits_show(const struct saved_limits *s, char *where,
+                      struct config *c)
+{
+    struct limits_inherited inherited = s->inherited;
+
+    c->limits = s->limits;
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const bool *is_inherited =
+            limits_find_inherited(&inherited, config_settings[i].name);
+
+        if (is_inherited != NULL && !*is_inherited)
+            c->origin[i] = (struct config_origin){CONFIG_FILE, where};
     }
 }
 

@@ -32,6 +32,9 @@ struct limits_inherited {
     bool is_local_exempt;
 };
 
+/* The flag of the limit that the setting `name` provides, or NULL if it provides none. */
+bool *limits_find_inherited(struct limits_inherited *i, const char *name);
+
 struct saved_limits {
     struct limits_config limits;
     struct limits_inherited inherited;

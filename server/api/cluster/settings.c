@@ -6,7 +6,11 @@
 
 #include "base/redact.h"
 #include "base/text.h"
+#include "raft/kv_txn.h"
+#include "server/api/auth/login.h"
 #include "server/api/cluster/kv.h"
+#include "server/api/cluster/setting_effects.h"
+#include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/config/config.h"
 #include "server/findings/member_status.h"
@@ -21,12 +25,13 @@
 
 #define SETTING_TEXT_MAX 65536
 #define WRITE_MS 10000
+#define APPLY_MS 2000 /* the wait until this node uses the new values */
 #define LIST_MAX 1000
 #define STALE_AFTER_MS                                                         \
     2000 /* a reader accepts the local copy after this time */
 
-/* Each conditional change first rewrites this key, so that only one of several changes with the
- * same ETag proceeds. One read of LIST_PREFIX returns this key and all settings. */
+/* Each change rewrites this key, on condition that it is unchanged. A change therefore applies only
+ * to the state against which it was checked. One read of LIST_PREFIX returns this key and all settings. */
 #define LIST_PREFIX "firn/settings"
 #define GUARD_KEY LIST_PREFIX "-change"
 
@@ -195,7 +200,6 @@ struct shared_job {
     void (*on_read)(struct shared_job *job, enum err e);
     /* ---- */
     struct buf entries;
-    bool has_more;
     char etag[ETAG_MAX]; /* "" until a read has succeeded */
 };
 
@@ -226,7 +230,6 @@ static void on_list(enum err e, const struct consensus_result *r,
     buf_clear(&job->entries);
     buf_init(&job->entries, SIZE_MAX);
     if (e == ERR_OK) {
-        job->has_more = r->has_more;
         etag_of_bytes(entries.len > 0 ? entries.ptr : (const uint8_t *)"",
                       entries.len, job->etag);
         e = buf_add(&job->entries, entries.ptr, entries.len);
@@ -306,70 +309,148 @@ void handle_shared_settings(struct call *c)
 
 /* ---- PATCH /cluster/settings ------------------------------------------------*/
 
-struct shared_change {
-    char name[SHARED_LABEL_SIZE];
-    char key[SHARED_KEY_SIZE];
-    char value[SHARED_VALUE_SIZE];
-    bool is_removed;
-};
-
-/* All changes are validated before the first is written. */
+/*     read the list -> predict the effect -> write -> clear own limits -> read the ETag -> await
+ *
+ * If another change comes between the read and the write, the job begins again. */
 struct change_job {
-    struct shared_job
-        list; /* the state that the condition was checked against */
-    size_t len, started;
-    struct shared_change *at;
+    struct shared_job list; /* the state that the change was checked against */
+    struct shared_change *at; /* removals first, as a transaction requires */
+    size_t len;
+    /* ---- */
+    size_t written, writing; /* counts of `at` */
+    uint64_t revision;       /* of the last write */
+    struct setting_effects effects;
+    bool is_refused;
+    struct limits_wish limits;
+    struct long_poll applied;
 };
 
-static consensus_done_fn on_written;
-
-/* A conditional change writes a key only if it still has the revision that the list has. */
-static void write_key(struct change_job *job, enum kv_kind kind,
-                      const char *key, const char *value)
+static bool has_applied(struct long_poll *p)
 {
-    struct kv_command command = {.kind = kind,
-                                 .key = slice_of_string(key),
-                                 .value = slice_of_string(value)};
-    struct slice entries = {job->list.entries.ptr, job->list.entries.len};
-    struct kv_entry e;
+    const struct change_job *job = LIST_ENTRY(p, struct change_job, applied);
 
-    if (condition_is_set(&job->list.job.condition) && !job->list.has_more)
-        command.condition = KV_ABSENT;
-    while (consensus_next_entry(&entries, &e)) {
-        if (!slice_equal(e.key, slice_of_string(key)))
-            continue;
-        command.condition = KV_REVISION;
-        command.revision = e.revision;
-    }
-    consensus_write(node_kv_consensus(job->list.job.daemon->fleet->kv),
-                    &command, WRITE_MS, on_written, job);
+    return node_settings_has_read(job->list.job.daemon->fleet->settings,
+                                  job->revision);
 }
 
 /* The change has succeeded, even if its new ETag cannot be read. */
-static void finish_change(struct shared_job *list, enum err e)
+static void await_applied(struct shared_job *list, enum err e)
 {
-    job_finish(&list->job, ERR_OK);
+    struct long_poll *p = &((struct change_job *)list)->applied;
+
+    *p = (struct long_poll){.wait_ms = has_applied(p) ? 0 : APPLY_MS,
+                            .is_ready = has_applied};
+    job_clear_timeout(&list->job);
+    (void)long_poll_start(p, &list->job);
 }
 
-static void write_next(struct change_job *job)
+static void on_limits_saved(struct limits_wish *w, enum err e)
 {
-    const struct shared_change *it = &job->at[job->started];
+    struct change_job *job = LIST_ENTRY(w, struct change_job, limits);
 
-    if (job->started++ < job->len) {
-        write_key(job, it->is_removed ? KV_DELETE : KV_PUT, it->key, it->value);
+    if (e != ERR_OK && job_is_open(&job->list.job))
+        err_set(&job->list.job.em,
+                "the change is in effect, but the former limit returns at the "
+                "next start, because the limits could not be saved: %s",
+                err_text(e));
+    if (job_finish_early(&job->list.job, e == ERR_OK ? e : ERR_IO))
         return;
-    }
     job->list.etag[0] = '\0';
-    job->list.on_read = finish_change;
+    job->list.on_read = await_applied;
     read_latest(&job->list);
 }
 
-static void check_condition(struct shared_job *list, enum err e)
+/* A value for this node alone replaces the one that `firn limits` has set. */
+static void clear_own_limits(struct change_job *job)
 {
+    struct node *n = job->list.job.node;
+    struct saved_limits limits;
+    bool has_changed = false;
+
+    node_limits_get(n, &limits);
+    for (const struct shared_change *it = job->at; it < job->at + job->len;
+         it++) {
+        bool *is_inherited = limits_find_inherited(
+            &limits.inherited, config_settings[it->at].name);
+
+        if (is_inherited != NULL && !*is_inherited && it->must_apply &&
+            shared_rank(it->label, &(struct config_texts){0}, &n->key.id) > 0)
+            *is_inherited = has_changed = true;
+    }
+    job->limits.done = on_limits_saved;
+    if (has_changed)
+        node_limits_set(n, &limits, &job->limits);
+    else
+        on_limits_saved(&job->limits, ERR_OK);
+}
+
+static struct kv_op require_same_guard(const struct shared_job *list)
+{
+    struct kv_op op = {KV_OP_IF_ABSENT, slice_of_string(GUARD_KEY)};
+    struct slice entries = {list->entries.ptr, list->entries.len};
+    struct kv_entry e;
+
+    /* The guard sorts before the settings. */
+    if (consensus_next_entry(&entries, &e) && slice_equal(e.key, op.key)) {
+        op.kind = KV_OP_IF_REVISION;
+        op.number = e.revision;
+    }
+    return op;
+}
+
+static consensus_done_fn on_written;
+
+/* One transaction suffices for all settings of a label. Only a long list of `items` needs more. */
+static void write_changes(struct change_job *job)
+{
+    struct kv_txn txn = {.is_own = true};
+    struct buf encoded;
+    enum err e;
+
+    if (job->written == 0)
+        txn.ops[txn.len++] = require_same_guard(&job->list);
+    for (job->writing = 0;
+         job->written + job->writing < job->len && txn.len + 1 < KV_TXN_OPS_MAX;
+         job->writing++) {
+        const struct shared_change *it = &job->at[job->written + job->writing];
+
+        txn.ops[txn.len++] = (struct kv_op){
+            it->is_removed ? KV_OP_DELETE : KV_OP_PUT, slice_of_string(it->key),
+            slice_of_string(it->value)};
+    }
+    txn.ops[txn.len++] = (struct kv_op){KV_OP_PUT, slice_of_string(GUARD_KEY),
+                                        slice_of_string("")};
+    buf_init(&encoded, KV_TXN_ENCODED_MAX);
+    e = kv_txn_encode(&txn, &encoded);
+    if (e == ERR_OK)
+        consensus_write(
+            node_kv_consensus(job->list.job.daemon->fleet->kv),
+            &(struct kv_command){.kind = KV_OWN_TXN,
+                                 .value = {encoded.ptr, encoded.len}},
+            WRITE_MS, on_written, job);
+    else
+        job_finish(&job->list.job, e);
+    buf_clear(&encoded);
+}
+
+static void check_changes(struct shared_job *list, enum err e)
+{
+    struct change_job *job = (struct change_job *)list;
+
+    /* The read has timed out, so no write was sent. */
+    if (e == ERR_TIMEOUT)
+        e = ERR_UNREACHABLE;
     if (e == ERR_OK && !job_check(&list->job, list->etag))
         e = ERR_MISMATCH;
+    if (e == ERR_OK) {
+        e = setting_effects_predict(
+            list->job.daemon,
+            (struct slice){list->entries.ptr, list->entries.len}, job->at,
+            job->len, &job->effects, &list->job.em);
+        job->is_refused = e == ERR_REFUSED;
+    }
     if (e == ERR_OK)
-        write_key((struct change_job *)list, KV_PUT, GUARD_KEY, "");
+        write_changes(job);
     else
         job_finish(&list->job, e);
 }
@@ -378,12 +459,8 @@ static void change_run(void *arg)
 {
     struct change_job *job = arg;
 
-    job->started = 0;
-    job->list.on_read = check_condition;
-    if (condition_is_set(&job->list.job.condition))
-        read_list(&job->list, true);
-    else
-        write_next(job);
+    job->list.on_read = check_changes;
+    read_list(&job->list, true);
 }
 
 static void on_written(enum err e, const struct consensus_result *r,
@@ -393,24 +470,27 @@ static void on_written(enum err e, const struct consensus_result *r,
     struct http_job *base = &job->list.job;
 
     kv_describe_err(base, e, true);
-    /* Removing a setting that is not shared succeeds. A conditional write whose result is lost
-     * may have failed. */
-    if (e == ERR_RANGE && condition_is_set(&base->condition))
-        e = ERR_TIMEOUT;
-    else if (e == ERR_NOT_FOUND || e == ERR_RANGE)
-        e = ERR_OK;
-    if (e == ERR_OK && job_is_open(base))
-        write_next(job);
-    else if (e == ERR_CONFLICT && job_is_open(base))
-        change_run(job); /* another write came first: check again */
+    if (job_finish_early(base, e == ERR_CONFLICT ? ERR_OK : e))
+        return;
+    if (e == ERR_CONFLICT) {
+        change_run(job);
+        return;
+    }
+    job->revision = r->key_revision;
+    job->written += job->writing;
+    if (job->written < job->len)
+        write_changes(job);
     else
-        job_finish(base, e);
+        clear_own_limits(job);
 }
 
 static void change_release(void *arg)
 {
-    shared_release(arg);
-    free(((struct change_job *)arg)->at);
+    struct change_job *job = arg;
+
+    shared_release(job);
+    json_decref(job->effects.not_applied);
+    free(job->at);
 }
 
 /* The JSON values 4 and true are equivalent to the strings "4" and "true". */
@@ -444,16 +524,31 @@ static bool read_change(struct json_in *in, const char *pointer,
             "the value must be a string, an integer, a boolean or null");
         return false;
     }
-    /* A setting that only a later version knows can still be removed. */
     if ((out->is_removed && at < config_settings_len
              ? shared_check(name, config_settings[at].initial, &em)
              : shared_normalize(name, out->value, &em)) != ERR_OK) {
         json_in_refuse_at(in, pointer, em.text);
         return false;
     }
-    snprintf(out->name, sizeof out->name, "%s", name);
+    out->at = at;
+    snprintf(out->label, sizeof out->label, "%s", label != NULL ? label : "");
     shared_key(name, label, out->key);
     return true;
+}
+
+/* A later change of a key replaces an earlier one. `job->at` has space for the change. */
+static void insert_change(struct change_job *job,
+                          const struct shared_change *it)
+{
+    size_t kept = 0, place;
+
+    for (size_t i = 0; i < job->len; i++)
+        if (strcmp(job->at[i].key, it->key) != 0 && kept++ != i)
+            job->at[kept - 1] = job->at[i];
+    place = it->is_removed ? 0 : kept;
+    memmove(&job->at[place + 1], &job->at[place], (kept - place) * sizeof *it);
+    job->at[place] = *it;
+    job->len = kept + 1;
 }
 
 /* Adds at most two changes to the job. */
@@ -462,16 +557,19 @@ static bool add_change(struct json_in *in, const char *pointer,
                        struct change_job *job)
 {
     char trimmed[SHARED_LABEL_SIZE];
+    struct shared_change it = {0};
 
     snprintf(trimmed, sizeof trimmed, "%s", label != NULL ? label : "");
     label_trim(trimmed);
-    if (!read_change(in, pointer, name, v, label != NULL ? trimmed : NULL,
-                     &job->at[job->len++]))
+    if (!read_change(in, pointer, name, v, label != NULL ? trimmed : NULL, &it))
         return false;
+    insert_change(job, &it);
     /* A stored key may have the label with its spaces. */
     if (label != NULL && strcmp(label, trimmed) != 0) {
-        job->at[job->len].is_removed = true;
-        shared_key(name, label, job->at[job->len++].key);
+        it.is_removed = true;
+        it.value[0] = '\0';
+        shared_key(name, label, it.key);
+        insert_change(job, &it);
     }
     return true;
 }
@@ -545,28 +643,72 @@ static bool read_changes(struct json_in *in, struct change_job *job)
         if (!add_change(in, pointer, name, v, label, job))
             return false;
     }
+    for (struct shared_change *it = job->at; it < job->at + job->len; it++)
+        it->must_apply = !it->is_removed && shared_is_for_one_node(it->label);
     return true;
+}
+
+/* Only valid values of settings that can be shared reach the audit log, and none is a secret. */
+static void name_changes(struct call *c, const struct change_job *job)
+{
+    const char *label = job->len > 0 ? job->at[0].label : "";
+    char text[sizeof c->audit_change] = "";
+    size_t len = 0;
+
+    for (const struct shared_change *it = job->at; it < job->at + job->len;
+         it++) {
+        const char *name = config_settings[it->at].name;
+
+        if (strcmp(it->label, job->at[0].label) != 0)
+            label = "several labels";
+        if (len < sizeof text)
+            len += (size_t)snprintf(text + len, sizeof text - len, "%s%s%s%s",
+                                    len > 0 ? " " : "", name,
+                                    it->is_removed ? "" : "=", it->value);
+    }
+    /* Part of a value would be taken for the value. */
+    if (len >= sizeof text) {
+        char *last;
+
+        text[sizeof text - sizeof " ..."] = '\0';
+        last = strrchr(text, ' ');
+        strcpy(last != NULL ? last : strchr(text, '='), " ...");
+    }
+    call_name_object(c, *label != '\0' ? label : "all nodes");
+    call_name_change(c, "%s", text);
+}
+
+static json_t *list_at_start(const struct change_job *job)
+{
+    json_t *names = json_array();
+
+    for (size_t i = 0; i < job->len; i++) {
+        const struct setting *s = &config_settings[job->at[i].at];
+
+        if (!setting_is_live(s))
+            names = json_push(names, json_string(s->name));
+    }
+    return names;
 }
 
 static void change_answered(struct call *c)
 {
     const struct change_job *job = c->job;
-    json_t *at_start = json_array();
+    const struct http_job *base = &job->list.job;
 
-    for (size_t i = 0; i < job->len; i++) {
-        size_t at = config_find(job->at[i].name);
-
-        if (at < config_settings_len && !setting_is_live(&config_settings[at]))
-            at_start = json_push(at_start, json_string(job->at[i].name));
-    }
-    if (job->list.job.err == ERR_OK) {
-        reply_json(c, 200, json_pack("{s:o}", "at_start", at_start));
+    if (base->err == ERR_REFUSED && job->is_refused) {
+        reply_problem(c, PROBLEM_SETTING_REFUSED, "%s", base->em.text);
+    } else if (base->err != ERR_OK) {
+        reply_kv_err(c, base);
+    } else {
+        reply_json(c, 200,
+                   json_pack("{s:o, s:O, s:o}", "at_start", list_at_start(job),
+                             "not_applied", job->effects.not_applied,
+                             "not_applied_count",
+                             json_u64(job->effects.not_applied_count)));
         if (job->list.etag[0] != '\0')
             reply_etag(c, job->list.etag, ETAG_COMPLETE);
-        return;
     }
-    json_decref(at_start);
-    reply_kv_err(c, &job->list.job);
 }
 
 void handle_shared_settings_change(struct call *c)
@@ -585,6 +727,7 @@ void handle_shared_settings_change(struct call *c)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }
-    job->list.job.timeout_ms = 2 * WRITE_MS;
+    name_changes(c, job);
+    job->list.job.timeout_ms = 3 * WRITE_MS;
     call_run_any(c, change_answered);
 }

@@ -78,6 +78,11 @@ void kv_follow_reread(struct kv_follow *f)
         begin_read(f);
 }
 
+bool kv_follow_is_reading(const struct kv_follow *f)
+{
+    return f->is_reading;
+}
+
 bool kv_follow_is_current(const struct kv_follow *f)
 {
     return node_kv_is_current(f->cfg.kv) && !f->is_reading;

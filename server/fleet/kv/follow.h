@@ -37,5 +37,7 @@ void kv_follow_free(struct kv_follow *f);
 /* Read the keys again, although none has changed. */
 void kv_follow_reread(struct kv_follow *f);
 
+/* Is a read running, so that the latest `end` may not reflect the local keys? */
+bool kv_follow_is_reading(const struct kv_follow *f);
 /* Does the latest `end` reflect the local keys, and are those current (node_kv_is_current())? */
 bool kv_follow_is_current(const struct kv_follow *f);

@@ -134,7 +134,7 @@ static bool has_lost_contact(const struct node *n)
     return false;
 }
 
-/* Two related settings arrive as separate writes, so they may conflict until the second write
+/* Two related settings may arrive as separate writes, so they may conflict until the second write
  * arrives. A conflict is therefore logged only if it lasts. "" ends the conflict. */
 static void note_conflict(struct node_settings *s, const char *text)
 {
@@ -341,6 +341,12 @@ void node_settings_free(struct node_settings *s)
 void node_settings_note_labels(struct node_settings *s)
 {
     kv_follow_reread(s->keys);
+}
+
+bool node_settings_has_read(const struct node_settings *s, uint64_t revision)
+{
+    return node_kv_revision(s->cfg.kv) >= revision && !s->is_deferred &&
+           !kv_follow_is_reading(s->keys);
 }
 
 const struct config *node_settings_now(const struct node_settings *s)

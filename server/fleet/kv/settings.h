@@ -33,6 +33,9 @@ void node_settings_free(struct node_settings *s);
 /* The labels of this node have changed, so other settings may apply. */
 void node_settings_note_labels(struct node_settings *s);
 
+/* Has this node read the keys up to `revision`, and applied the settings in them? */
+bool node_settings_has_read(const struct node_settings *s, uint64_t revision);
+
 /* The settings in effect. Borrowed until control returns to the loop. */
 const struct config *node_settings_now(const struct node_settings *s);
 /* The value that the setting at index `at` will have after a restart, or NULL if it will not

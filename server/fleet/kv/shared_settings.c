@@ -110,16 +110,20 @@ void shared_key_parts(struct slice key, char name[static SHARED_LABEL_SIZE],
         memcpy(name, text, strlen(text) + 1);
 }
 
-/* 0: the label does not select this node. */
-static unsigned rank_of(const char *label, const struct config_texts *labels,
-                        const struct node_id *self)
+bool shared_is_for_one_node(const char *label)
+{
+    return strncmp(label, "id=", 3) == 0;
+}
+
+unsigned shared_rank(const char *label, const struct config_texts *labels,
+                     const struct node_id *self)
 {
     char id[NODE_ID_HEX_SIZE];
 
     if (*label == '\0')
         return 1;
     node_id_hex(self, id);
-    if (strncmp(label, "id=", 3) == 0 && strcmp(label + 3, id) == 0)
+    if (shared_is_for_one_node(label) && strcmp(label + 3, id) == 0)
         return 2 + CONFIG_MAX_TEXTS;
     for (size_t i = 0; i < labels->len; i++)
         if (strcmp(labels->at[i], label) == 0)
@@ -138,7 +142,7 @@ void shared_take(struct shared_settings *s, const struct config_texts *labels,
 
     shared_key_parts(key, name, label);
     label_trim(label); /* a stored key may have spaces around it */
-    rank = rank_of(label, labels, self);
+    rank = shared_rank(label, labels, self);
     if (rank == 0 || value.len >= sizeof text)
         return;
     snprintf(text, sizeof text, "%.*s", (int)value.len,

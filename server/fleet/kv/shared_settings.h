@@ -66,6 +66,13 @@ void shared_key(const char *name, const char *label,
 void shared_key_parts(struct slice key, char name[static SHARED_LABEL_SIZE],
                       char label[static SHARED_LABEL_SIZE]);
 
+/* Does the label have the form id=ID? */
+bool shared_is_for_one_node(const char *label);
+/* The precedence of a value with `label` on the node that has `labels` and the id `self`. The higher
+ * rank wins; 0 means that the label does not select the node. */
+unsigned shared_rank(const char *label, const struct config_texts *labels,
+                     const struct node_id *self);
+
 /* Store the setting given by `key` and `value` in `s`. The setting is ignored if it is invalid or
  * does not apply to the node identified by `labels` and `self`. The setting is also ignored unless
  * it takes precedence over the value already in `s`. */

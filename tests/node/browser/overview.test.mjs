@@ -244,7 +244,8 @@ test('doctor, the page, the gauge and the route report the same findings',
   // An earlier failure would halt the release, whose card replaces the finding.
   await until('the release has ended', async () => (await atlas.api('GET', '/configs/app')).release.state === 'completed');
   await atlas.api('POST', '/configs/app/followers', { json: { path: '/etc/app', failed_revision: 1, error: 'no' } });
-  await atlas.api('PATCH', '/cluster/settings', { json: { values: { 'peers.ping_interval': '1m' } } });
+  await atlas.api('PATCH', '/cluster/settings', { json: { label: 'link=slow', values: { 'peers.ping_interval': '1m' } } });
+  await atlas.quiet('cluster', 'label', 'atlas', 'link=slow');
   await cedar.api('POST', '/p2p/stop');
   await cedar.api('PUT', '/images/twice/1', { body: pattern(2000) });
   await atlas.api('PUT', '/images/twice/1', { body: pattern(1000) });

@@ -47,7 +47,7 @@ test('a limit follows the cluster unless it was set on the node', async (t) => {
 
   await node.succeed(['schedule', '01:00-02:00', '--upload=5MB/s']);
   await limits('--upload=none', '--exempt-local=no');
-  await node.succeed(['config', 'set', 'limits.upload=1MB', 'limits.exempt_local=true', 'limits.download=2MB']);
+  await node.succeed(['config', 'set', '--all', 'limits.upload=1MB', 'limits.exempt_local=true', 'limits.download=2MB']);
   await reaches([0, 2e6, 0, false]);
   assert.deepEqual(await limits('--upload=default', '--exempt-local=default', '--peer-upload=7MB/s'),
     [1e6, 2e6, 7e6, true]);
@@ -55,9 +55,17 @@ test('a limit follows the cluster unless it was set on the node', async (t) => {
   await node.killAndRestart();
   await reaches([1e6, 2e6, 7e6, true]);
   await until('keys can be written', async () => (await node.api('GET', '/cluster')).keys.state === 'ready');
-  await node.succeed(['config', 'set', 'limits.per_peer_upload=4MB', 'limits.upload=3MB']);
-  await reaches([3e6, 2e6, 7e6, true]);
+  const { err } = await node.succeed(['config', 'set', '--all', 'limits.per_peer_upload=4MB', 'limits.upload=3MB']);
+  assert.match(err, /^firn: warning: \S+ sets limits\.per_peer_upload with `firn limits`[^\n]*\n$/);
+  assert.deepEqual(await limits(), [3e6, 2e6, 7e6, true]);
   assert.deepEqual(await limits('--peer-upload=default'), [3e6, 2e6, 4e6, true]);
+
+  // A value for this node alone replaces its limit, also after a restart.
+  await limits('--upload=1MB/s', '--download=8 Mbit/s');
+  await node.succeed(['config', 'set', 'limits.upload=80 Mbit/s']);
+  assert.deepEqual(await limits(), [10e6, 1e6, 4e6, true]);
+  await node.killAndRestart();
+  assert.deepEqual(await limits(), [10e6, 1e6, 4e6, true]);
 });
 
 test('what makes no sense is refused, and nothing is done', async (t) => {

@@ -232,10 +232,10 @@ test('errors of clusters name the node and the next command', async (t) => {
   assert.match(err, /`firn cluster invite --reusable` creates a new one\./);
 });
 
-test('with cluster.secret, invite advises setting the secret on the new node', async (t) => {
+test('with cluster.secret, invite advises keeping the setting and creating a member list', async (t) => {
   const node = await Firnd.start(t); // with a random cluster.secret
   await node.fails(['cluster', 'invite'], code.failed,
-    /To add a node, set the same cluster\.secret on that node\./);
+    /same cluster\.secret is a member\. To use invitations, keep the setting, and run `firn cluster new` on one node/);
 });
 
 test('rm of a file in a folder names the folder', async (t) => {

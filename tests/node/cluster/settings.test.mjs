@@ -1,7 +1,7 @@
 // The shared settings of a cluster.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -53,7 +53,8 @@ test('one command changes a setting on all nodes, on some, or on one', async (t)
   const all = [a, b, c, ...site.consumers];
 
   const began = performance.now();
-  await set(b, '--all', 'log.level=warn', 'images.grace=5m');
+  assert.equal(await set(b, '--all', 'log.level=warn', 'images.grace=5m'),
+    'firn: warning: cedar sets images.grace with a flag of firnd, which takes precedence.\n');
   await holds(all, 'log.level', 'warn');
   t.diagnostic(`on all nodes after ${(performance.now() - began).toFixed(0)} ms`);
   const own = await setting(c, 'images.grace');
@@ -100,13 +101,66 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
   assert.equal(status, 400, 'not past the checks either');
 });
 
+test('a change for one node takes effect, or fails unchanged with the reason', async (t) => {
+  const file = join(tempDir(t), 'firn.yaml');
+  writeFileSync(file, 'store.quota: 1GiB\n');
+  const own = { args: [`--config=${file}`, '--images.grace=7m', '--peers.ping_interval=6s'], env: { FIRN_LOG_LEVEL: 'info' } };
+  const [atlas, birch, hazel] = await Promise.all([startNode(t, { name: 'atlas' }),
+    startNode(t, { name: 'birch', ...own }), startNode(t, { name: 'hazel', ...own })]);
+  await formCluster([atlas, birch]);
+  await admit(atlas, hazel, '--consumer');
+  const only = (node) => `--label=id=${node.id}`;
+  const stored = async () => (await atlas.api('GET', '/cluster/settings')).items.map((it) => `${it.name}=${it.value}`);
+  for (const node of [birch, hazel]) {
+    await node.succeed(['limits', '--upload=1MB/s']);
+    await until('the node has reported its limit', async () =>
+      /sets limits\.upload with `firn limits`/.test((await atlas.cli(['config', 'set', '--all', 'limits.upload=0'])).err
+        .split('\n').find((line) => line.includes(node === birch ? 'birch' : 'hazel'))));
+  }
+  await atlas.succeed(['config', 'rm', '--all', 'limits.upload']);
+
+  for (const [pair, why] of [
+    ['store.quota=2GiB', 'sets store.quota in its configuration file'],
+    ['log.level=debug', 'sets log.level with the variable FIRN_LOG_LEVEL'],
+    ['images.grace=5m', 'sets images.grace with a flag'],
+    ['peers.dead_after=5s', 'cannot apply the change, because peers.ping_interval \\(6s\\) is larger than peers.dead_after \\(5s\\)'],
+  ]) {
+    const command = ['config', 'set', 'transfers.max_concurrent=3', pair];
+    await birch.fails(command, code.failed, new RegExp(`birch ${why}[^]*Nothing was changed`));
+    await atlas.fails([...command, only(birch)], code.failed, new RegExp(`birch ${why}`));
+    await atlas.fails([...command, only(hazel)], code.failed, new RegExp(`hazel ${why}`));
+  }
+  await atlas.fails(['config', 'set', only(birch), 'limits.upload=2MB'], code.failed, /birch sets limits\.upload with `firn limits`/);
+  await atlas.fails(['config', 'set', '--all', 'peers.dead_after=5s'], code.failed, /birch cannot apply/);
+  assert.deepEqual(await stored(), []);
+
+  assert.equal(await set(birch, 'peers.dead_after=40s'), '');
+  assert.equal((await setting(birch, 'peers.dead_after')).text, '40s');
+  assert.deepEqual((await set(atlas, '--all', 'peers.dead_after=5s')).split('\n').map((line) => line.split(',')[0]).sort(),
+    ['', 'firn: warning: birch keeps peers.dead_after=40s', 'firn: warning: hazel cannot apply the change']);
+  await birch.fails(['config', 'rm', 'peers.dead_after'], code.failed, /birch cannot apply/);
+  const [line] = (await birch.api('GET', '/audit?action=changeSharedSettings')).items.filter(({ status }) => status === 200);
+  assert.deepEqual([line.object, line.change], [`id=${birch.id}`, 'peers.dead_after=40s']);
+});
+
+test('a long list of values is written completely, and the last value of a key counts', async (t) => {
+  const [a] = await startCluster(t, 1);
+  const items = Array.from({ length: 300 }, (_, i) => ({ name: 'images.grace', label: `rack=${i % 200}`, value: i % 2 ? `${i}m` : null }));
+  await a.api('PATCH', '/cluster/settings', { json: { items } });
+  const pairs = (list) => list.filter(({ value }) => value).map(({ label, value }) => `${label} ${value}`).sort();
+  assert.deepEqual(pairs((await a.api('GET', '/cluster/settings')).items), pairs(items.slice(100)));
+});
+
 test('a conflicting shared setting is reported until it is withdrawn, and blocks no other', async (t) => {
   const [a] = await startCluster(t, 1);
   const trouble = async () => (await a.api('GET', '/config')).trouble;
   const findings = async () => (await a.cli(['doctor'])).out;
-  await a.fails(['config', 'set', '--all', 'peers.ping_interval=1m'], code.failed, /cannot apply it: .*peers\.dead_after/);
-  assert.ok(await trouble());
-  assert.match(await set(a, '--all', 'images.grace=5m'), /warning: .*peers\.dead_after/);
+  const conflicting = ['config', 'set', '--label=link=slow', 'peers.ping_interval=1m'];
+  await a.succeed(conflicting);
+  await a.succeed(['cluster', 'label', a.id, 'link=slow']);
+  await until('the node finds the conflict', trouble);
+  await a.fails(conflicting, code.failed, /cannot apply the change, because .*peers\.dead_after/);
+  await set(a, '--all', 'images.grace=5m');
   await holds([a], 'images.grace', '5m');
   await holds([a], 'peers.ping_interval', '4s');
   await untilLogged(a, 'a shared setting cannot be applied');
@@ -120,7 +174,7 @@ test('a conflicting shared setting is reported until it is withdrawn, and blocks
   assert.equal((await setting(a, 'images.grace')).text, '5m');
   await until('the node finds the conflict again', trouble);
   assert.match(await findings(), /^warn +settings .*peers\.dead_after/m);
-  await a.succeed(['config', 'rm', '--all', 'peers.ping_interval']);
+  await a.succeed(['config', 'rm', '--label=link=slow', 'peers.ping_interval']);
   await until('the conflict is gone', async () => await trouble() === null);
   assert.doesNotMatch(await findings(), /^warn +settings/m);
 });
@@ -228,7 +282,7 @@ test('values as people type them reach every member in canonical form', async (t
 
   await write(a, 'set', '--label=site = berlin', 'images.grace=1h 30m', 'log.level=WARN',
     'limits.upload=1.5 MiB/s', 'images.prefetch=Off', 'store.quota=2TB');
-  await holds([a, b], 'store.quota', '1953125000KiB'); // the last of the five writes
+  await holds([a, b], 'store.quota', '1953125000KiB');
   const { items } = await a.api('GET', '/cluster/settings');
   assert.deepEqual(items.map((item) => `${item.label} ${item.value}`),
     ['90m', 'false', '1536KiB', 'warn', '2TB'].map((value) => `site=berlin ${value}`));

@@ -933,6 +933,7 @@ test('keys of a cluster', async () => {
   await bad(400, 'invalid_request', 'listSites', `${API}/cluster/sites?limit=0`);
   await bad(400, 'invalid_request', 'changeSharedSettings', settings, change({ data_dir: '/' }));
   await bad(400, 'invalid_request', 'changeSharedSettings', settings, change({ 'log.level': 7 }));
+  await bad(409, 'setting_refused', 'changeSharedSettings', settings, change({ 'peers.dead_after': '2s' }));
   await bad(409, 'kv_has_majority', 'recoverKeys', `${API}/cluster/recover`);
 
   const [last, ...lost] = await startCluster(scope, 3);
@@ -952,7 +953,7 @@ test('clusters and access', async () => {
   await bad(400, 'invalid_request', 'newCluster', path, { json: { name: '' } });
   await good(204, 'newCluster', path, { json: { name: 'office' } });
   await bad(409, 'cluster_exists', 'newCluster', path);
-  await refused(409, 'cluster_secret', 'newCluster', path);
+  await refused(409, 'cluster_secret', 'addInvitation', codes, { json: {} });
   await bad(400, 'invalid_request', 'getCluster', `${path}?x`);
   await bad(400, 'invalid_request', 'addInvitation', codes, { json: { expires_s: 0 } });
   const { code, id } = (await good(201, 'addInvitation', codes, { json: { reusable: true } })).body;
