@@ -349,6 +349,7 @@ static void on_own(struct core *c, const struct core_event *e)
     core_links_measured(c);
     c->blobs = e->blobs;
     c->bytes = e->bytes;
+    c->allocated = e->allocated;
     c->room = e->room;
     c->used = e->used;
     c->cache = e->cache;

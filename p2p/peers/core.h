@@ -114,6 +114,8 @@ struct core_event {
     const struct addr *addrs;
     size_t addrs_len;
     uint64_t blobs, bytes, room, used, uptime_s;
+    uint64_t
+        allocated; /* disk space of all content; `bytes` omits partial blobs */
     struct cache_stats cache;
     struct addr remote;
     bool was_dialled, is_node, by_peer;

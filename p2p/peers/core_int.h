@@ -187,11 +187,13 @@ struct core {
     struct addr own_addrs[CORE_OWN_ADDRS];
     size_t own_addrs_len;
     uint64_t blobs, bytes, room, used;
+    uint64_t
+        allocated; /* a download changes it all the time, so only `bytes` causes a record */
     bool is_disk_stalled;
     struct cache_stats cache; /* a change causes no new link record */
     char site[NODE_NAME_MAX + 1];
     struct buf services; /* see struct record_links */
-    uint64_t told_bytes; /* as our last link record says */
+    uint64_t told_bytes; /* `bytes` at our last link record */
     size_t lossy_links;  /* in that record */
     uint64_t started_ms; /* core's time; for uptime */
 

@@ -763,7 +763,8 @@ static void gather_links(struct core *c, struct record_links *b)
     memcpy(b->agent, c->agent, sizeof b->agent);
     b->uptime_s = (c->now - c->started_ms) / 1000;
     b->blobs = c->blobs;
-    b->bytes = c->told_bytes = c->bytes;
+    b->bytes = c->allocated;
+    c->told_bytes = c->bytes;
     /* The placement of every version skips a node without free space. */
     b->room = c->is_disk_stalled ? 0 : c->room;
     b->used = c->used;

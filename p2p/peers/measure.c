@@ -548,7 +548,8 @@ void peers_tell_own(struct peers *p, enum core_event_kind kind)
 
     store_get_stats(p->cfg.store, &st);
     e.blobs = st.blobs_complete;
-    e.bytes = st.bytes_complete;
+    e.bytes = st.bytes_complete + st.bytes_contents;
+    e.allocated = st.bytes_allocated;
     /* store_room() counts cached files that are in use. If only they are left, the node cannot
      * even store catalogue entries, so placement must skip it. */
     if (store_get_space(p->cfg.store).disk > 0)

@@ -41,6 +41,7 @@ const char *peer_kind_name(enum peer_kind k); /* "unknown", "firn", "iroh" */
     X(MANUAL, "manual")                                                        \
     X(TICKET, "ticket")                                                        \
     X(STATIC, "static")                                                        \
+    X(INVITATION, "invitation")                                                \
     X(MDNS, "mdns")                                                            \
     X(LAN, "lan")                                                              \
     X(DNS, "dns") X(DHT, "dht") X(EXCHANGE, "exchange") X(INBOUND, "inbound")

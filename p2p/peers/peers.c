@@ -624,10 +624,10 @@ void peers_seen(struct peers *p, const struct sighting *s,
         peers_step(p, &e);
 }
 
-void peers_learn(struct peers *p, const struct node_addr *node)
+void peers_learn(struct peers *p, const struct node_addr *node,
+                 enum peer_source source)
 {
-    struct core_event e = {
-        .kind = CORE_SEEN, .node = node, .source = PEER_SOURCE_EXCHANGE};
+    struct core_event e = {.kind = CORE_SEEN, .node = node, .source = source};
 
     if (p->is_loaded)
         peers_step(p, &e);

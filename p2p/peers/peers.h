@@ -125,9 +125,10 @@ void peers_seen_at(struct peers *p, const struct addr *addrs, size_t len);
 /* Call `fn` for each address that peers_seen_at() has reported and that is not forgotten. */
 void peers_each_seen_at(const struct peers *p,
                         void (*fn)(const struct addr *a, void *arg), void *arg);
-/* Another member has reported these addresses of a member. */
-void peers_learn(struct peers *p, const struct node_addr *node);
-/* Give the addresses of `node` to the store without delay, so that they are known at the next start.
+/* An invitation or another member has reported these addresses of a member. */
+void peers_learn(struct peers *p, const struct node_addr *node,
+                 enum peer_source source);
+/* Give the addresses of an inviter to the store without delay, so that they are known at the next start.
  * This neither makes the node a peer nor dials it. */
 void peers_save_addresses(struct peers *p, const struct node_addr *node);
 

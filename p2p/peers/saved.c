@@ -201,7 +201,7 @@ void peers_save_addresses(struct peers *p, const struct node_addr *node)
     const struct peer *known = core_peer(p->core, &node->id);
     uint64_t now_ms = clock_wall_ms();
     struct peer peer = {.id = node->id,
-                        .discovered_by = PEER_SOURCE_STATIC,
+                        .discovered_by = PEER_SOURCE_INVITATION,
                         .first_seen_ms = now_ms};
     struct store_peer row;
 
@@ -212,7 +212,8 @@ void peers_save_addresses(struct peers *p, const struct node_addr *node)
         peer = *known;
     peer.last_seen_ms = now_ms;
     for (size_t i = 0; i < node->len; i++)
-        (void)peer_add_addr(&peer, &node->addrs[i], PEER_SOURCE_STATIC, now_ms);
+        (void)peer_add_addr(&peer, &node->addrs[i], PEER_SOURCE_INVITATION,
+                            now_ms);
     row_from_peer(&peer, &row);
     store_peer_save(p->cfg.store, &row, NULL, NULL);
 }

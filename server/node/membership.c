@@ -413,10 +413,8 @@ void node_cluster_close(struct node *n)
 
 static void report_sighting(struct node *n, const struct node_addr *at)
 {
-    struct sighting s = {.node = *at};
-
     if (node_addr_has_hints(at) && n->peers != NULL)
-        peers_seen(n->peers, &s, DISCOVERY_STATIC);
+        peers_learn(n->peers, at, PEER_SOURCE_INVITATION);
 }
 
 /* Start at a random node, so that nodes that join together dial different members first. */
@@ -431,7 +429,7 @@ static void learn_addresses(struct node *n, const struct join_hints *h)
         node_addr_init(&at, &one->id);
         for (size_t k = 0; k < one->len; k++)
             (void)!node_addr_add(&at, &one->addrs[k]); /* the list has space */
-        peers_learn(n->peers, &at);
+        peers_learn(n->peers, &at, PEER_SOURCE_EXCHANGE);
     }
 }
 

@@ -75,9 +75,8 @@ static enum err add_store(struct buf *b, const struct node *n)
                       ",\"blobs\":{\"complete\":%" PRIu64
                       ",\"partial\":%" PRIu64 ",\"bytes\":%" PRIu64 "}"
                       ",\"disk\":{\"free\":%" PRIu64 ",\"total\":%" PRIu64 "}",
-                      s.blobs_complete, s.blobs_partial,
-                      s.bytes_complete + s.bytes_partial, s.disk_free,
-                      s.disk_total);
+                      s.blobs_complete, s.blobs_partial, s.bytes_allocated,
+                      s.disk_free, s.disk_total);
 }
 
 static enum err add_ids(struct buf *b, const struct node *n)

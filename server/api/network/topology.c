@@ -59,6 +59,13 @@ static enum err add_node(struct topology_job *t,
     struct host h = hosts_get(t->job.daemon->hosts, &node->id);
     struct shown_node shown = {.is = *node, .has_figures = has_figures};
 
+    /* The link record lags behind, and this figure stands beside that of GET /storage. */
+    if (h.is_self) {
+        struct store_stats stats;
+
+        store_get_stats(t->job.node->store, &stats);
+        shown.is.bytes = stats.bytes_allocated;
+    }
     if (node->state == TOPOLOGY_LOST)
         shown.departure =
             describe_departure(peers_core(t->job.node->peers), &node->id);

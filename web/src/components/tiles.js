@@ -57,7 +57,7 @@ function StorageTile() {
     <${Tile} name="Storage" page="files" icon="disk" figure=${s && size(s.free)} unit="free">
       <div title=${`${exact(kept)} of ${size(capacity)}${s?.quota ? ' (quota)' : ''}`}>
         <${Bar} percent=${(100 * kept) / (capacity || 1)} label="Storage in use" tone=${isFull ? 'bad' : ''} />
-      </div></${Tile}>`;
+      </div>${size(s?.allocated)} stored</${Tile}>`;
 }
 
 function NetworkTile() {

@@ -12,7 +12,8 @@ import { doneOf, percentDone, totalOf } from '../progress.js';
 /** @type {Record<Rest.PeerSource, string>} */
 const origins = {
   mdns: 'found by Avahi', lan: 'found by multicast', dns: 'found in DNS', dht: 'found in the DHT', exchange: 'found through a peer',
-  static: 'listed in the settings', manual: 'added by its address', ticket: 'found in a ticket', inbound: 'contacted this node',
+  static: 'listed in the settings', invitation: 'named in an invitation',
+  manual: 'added by its address', ticket: 'found in a ticket', inbound: 'contacted this node',
 };
 
 /** Two neighbours discover each other, and only one of them is the first to connect. @type {(peer: Rest.Peer) => string} */
