@@ -6310,13 +6310,14 @@ paths:
           schema: {type: boolean, default: false}
         - {name: force, in: query, description: "Leave even if the cluster loses content.", schema: {type: boolean, default: false}}
         - {name: report, in: query, description: "Respond with `200` and the loss report.", schema: {type: boolean, default: false}}
+        - {$ref: "#/components/parameters/LoseMajority"}
       responses:
         "200":
           description: The node has left. `loss` is its loss report from just before.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [loss], properties: {loss: {$ref: "#/components/schemas/Drain"}}}
+              schema: {type: object, required: [loss], properties: {warning: {$ref: "#/components/schemas/MajorityWarning"}, loss: {$ref: "#/components/schemas/Drain"}}}
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -6385,17 +6386,19 @@ paths:
         - {name: drained, in: query, description: "Remove the member only if its drain is `done` and its loss report is `safe`. Otherwise the response is `409` with `cluster_not_drained`.", schema: {type: boolean, default: false}}
         - {name: keep_invitations, in: query, description: Do not revoke the reusable invitations. Anyone who knows one can still join with a new key., schema: {type: boolean, default: false}}
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/LoseMajority"}
       responses:
         "200":
           description: The member was removed. `loss` is its loss report from just before.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [withdrawn_codes, revoked_invitations, documents], properties: {loss: {$ref: "#/components/schemas/Drain"}, withdrawn_codes: {type: integer, format: int64}, revoked_invitations: {type: array, description: The invitations that were usable before the removal and no longer are., items: {$ref: "#/components/schemas/Invitation"}}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
+              schema: {type: object, required: [withdrawn_codes, revoked_invitations, documents], properties: {warning: {$ref: "#/components/schemas/MajorityWarning"}, loss: {$ref: "#/components/schemas/Drain"}, withdrawn_codes: {type: integer, format: int64}, revoked_invitations: {type: array, description: The invitations that were usable before the removal and no longer are., items: {$ref: "#/components/schemas/Invitation"}}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
               example: {withdrawn_codes: 0, revoked_invitations: [], documents: [metadata, node-state, cluster-config]}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/members/{id}/labels:
     post:
@@ -6459,17 +6462,19 @@ paths:
       parameters:
         - {name: force, in: query, description: "Demote the member even if the cluster loses content.", schema: {type: boolean, default: false}}
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/LoseMajority"}
       responses:
         "200":
           description: The member is a consumer.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [revoked_invitations], properties: {loss: {oneOf: [{$ref: "#/components/schemas/Drain"}, {type: "null"}]}, revoked_invitations: {type: array, description: The invitations that were usable before the demotion and no longer are., items: {$ref: "#/components/schemas/Invitation"}}}}
+              schema: {type: object, required: [revoked_invitations], properties: {warning: {$ref: "#/components/schemas/MajorityWarning"}, loss: {oneOf: [{$ref: "#/components/schemas/Drain"}, {type: "null"}]}, revoked_invitations: {type: array, description: The invitations that were usable before the demotion and no longer are., items: {$ref: "#/components/schemas/Invitation"}}}}
               example: {revoked_invitations: []}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/members/{id}/drain:
     get:
@@ -7993,6 +7998,14 @@ components:
         (`wait_timeout`) if it has not ended. Each of these problems has the member `transfer`. The
         transfer continues after a timeout, and if the client disconnects.
       schema: {type: number, minimum: 0, maximum: 600}
+    LoseMajority:
+      name: lose_majority
+      in: query
+      description: |
+        A voter first hands over its vote, which can take ten seconds. If that fails, and the consistent keys
+        would lose their majority without the voter, the response is `409` with `cluster_majority`, and the node
+        stays a full member. This parameter accepts that loss; `force` does not.
+      schema: {type: boolean, default: false}
     DrainWait:
       name: wait
       in: query
@@ -8672,6 +8685,9 @@ components:
       type: [string, "null"]
       format: date-time
       description: When an offline member was last known to be running; up to `peers.dead_after` earlier for a member without a link to this node. Null if the member is online or was never seen.
+    MajorityWarning:
+      type: string
+      description: Present if the cluster has lost its majority through this request. The wording may change.
     MemberStateUnknown:
       type: boolean
       description: Present if the member may be running although `state` is `offline`, because this consumer reaches no full member.
@@ -9309,7 +9325,7 @@ components:
     PeerErrorCode:
       type: string
       description: "Why a connection failed or ended, such as `timeout`, `unreachable`, `refused`, `closed`, `auth` (another node responded), `banned` (by the peer) or `unwanted` (the peer has enough links). Absent without an error."
-    PeerSource: {type: string, enum: [manual, ticket, static, mdns, lan, dns, dht, exchange, inbound]}
+    PeerSource: {type: string, enum: [manual, ticket, static, invitation, mdns, lan, dns, dht, exchange, inbound]}
     PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https, iroh], description: "`relay`: through other nodes. `https`: through an HTTPS tunnel to the peer, because UDP is blocked. `iroh`: through an iroh relay."}
     PeerPath:
       type: object
@@ -9564,7 +9580,7 @@ components:
         version: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
         uptime_s: {type: [integer, "null"], format: int64, minimum: 0}
         blobs: {type: [integer, "null"], format: int64, minimum: 0}
-        bytes: {type: [integer, "null"], format: int64, minimum: 0}
+        bytes: {type: [integer, "null"], format: int64, minimum: 0, description: "The disk space of all content, as `allocated` of `Storage`. Another node publishes small changes with a delay."}
         free: {type: [integer, "null"], format: int64, minimum: 0, description: Bytes of free storage on the node.}
         used: {type: [integer, "null"], format: int64, minimum: 0, description: "Bytes on the node's disk that cannot be evicted, and bytes reserved for running transfers. Null if the node does not report them."}
         site: {type: [string, "null"], description: "The node's label `site`, otherwise its label `rack`."}
@@ -10757,6 +10773,7 @@ components:
           type: string
           enum: [none, copying, blocked, done]
           description: "`none`: the member is not draining. `blocked`: none of the remaining items can be copied at present."
+        obstacle: {type: string, description: "Present if some content cannot be copied at present, so that a drain cannot finish, whether or not it has started. The sentence names one cause."}
         safe: {type: boolean, description: "Nothing is lost with the member: `loss_count` is 0, `inventory` is `complete` or `consumer`, and `stale` is false."}
         inventory:
           type: string
@@ -11810,6 +11827,7 @@ components:
         - cluster_ephemeral
         - cluster_consumer
         - cluster_access
+        - cluster_majority
         - cluster_not_drained
         - login_ends_here
         - cannot_listen

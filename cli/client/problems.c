@@ -175,6 +175,9 @@ static const struct advice {
      "the roles."},
     {"cluster_access", SHOW,
      "`firn remote status --cluster` shows the state of each node."},
+    {"cluster_majority", SHOW,
+     "Start the offline members or add a permanent full member, and repeat the "
+     "command. To accept the loss, add --yes."},
     {"cluster_not_drained", SHOW,
      "`firn cluster drain NAME --status` shows what depends on the node."},
     {"ticket_not_found", SHOW, "`firn shares` lists the shares."},

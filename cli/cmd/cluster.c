@@ -839,7 +839,7 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     path_query(&p, "keep_invitations",
                opts_has(o, "keep-invitations") ? "true" : NULL);
     e = opts_has(o, "drain")
-            ? drain_and_remove(c, name, id, &p, &response, em)
+            ? drain_and_remove(c, o, name, id, &p, &response, em)
             : drain_depart(c, o, cluster, id, &p, &response, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(response);
@@ -1178,7 +1178,8 @@ static const struct opt remove_options[] = {
      "drain first, and fail rather than lose content"},
     {"keep-invitations", 0, NULL, OPT_NOTHING,
      "do not revoke the reusable invitations"},
-    {"yes", 'y', NULL, OPT_NOTHING, "accept a loss of content, and do not ask"},
+    {"yes", 'y', NULL, OPT_NOTHING,
+     "accept a loss of content or of the majority"},
     {0},
 };
 
@@ -1188,7 +1189,8 @@ static const struct opt label_options[] = {
 };
 
 static const struct opt confirm_options[] = {
-    {"yes", 'y', NULL, OPT_NOTHING, "accept a loss of content, and do not ask"},
+    {"yes", 'y', NULL, OPT_NOTHING,
+     "accept a loss of content or of the majority"},
     {0},
 };
 
@@ -1201,7 +1203,8 @@ static const struct opt recover_options[] = {
 static const struct opt leave_options[] = {
     {"stay-closed", 0, NULL, OPT_NOTHING,
      "replace the access rule \"anyone\" with \"members\""},
-    {"yes", 'y', NULL, OPT_NOTHING, "accept a loss of content, and do not ask"},
+    {"yes", 'y', NULL, OPT_NOTHING,
+     "accept a loss of content or of the majority"},
     {0},
 };
 
@@ -1337,7 +1340,8 @@ static const struct cmd cluster_subcommands[] = {
          "a terminal asks instead. With --drain, the command first copies "
          "that\n"
          "content, and removes the node only if the cluster confirms that\n"
-         "nothing is lost. For a lost or stolen node, give --yes.",
+         "nothing is lost. The command also fails or asks if the voters would\n"
+         "lose their majority. For a lost or stolen node, give --yes.",
      .options = remove_options,
      .min_args = 1,
      .max_args = CMD_MANY,

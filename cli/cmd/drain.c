@@ -370,6 +370,33 @@ static enum err call_with_loss(struct cli *c, const char *method,
     return e;
 }
 
+/* Send the request of a removal, a leave or a demotion. If it would cost the majority, the node refuses
+ * it, and a terminal asks. */
+static enum err send_departure(struct cli *c, const struct opts *o,
+                               const char *method, struct path *p, json_t **out,
+                               struct errmsg *em)
+{
+    enum err e;
+
+    path_query(p, "lose_majority", opts_has(o, "yes") ? "true" : NULL);
+    e = call_with_loss(c, method, p, out, em);
+    if (strcmp(c->problem, "cluster_majority") == 0 && confirm_is_needed(o)) {
+        em->text[strcspn(em->text, "\n")] = '\0';
+        term_line(stderr, em->text);
+        if (!confirm_ask("Continue without a majority?")) {
+            err_set(em, "Nothing was changed.");
+            return ERR_CANCELLED;
+        }
+        path_query(p, "lose_majority", "true");
+        e = call_with_loss(c, method, p, out, em);
+    }
+    if (e == ERR_OK && *api_str(*out, "warning") != '\0') {
+        fputs("Warning: ", stderr);
+        term_line(stderr, api_str(*out, "warning"));
+    }
+    return e;
+}
+
 /* Keep the statement of the node's refusal, and replace its general advice. */
 static void advise_drain(const json_t *loss, const char *name,
                          struct errmsg *em)
@@ -403,7 +430,7 @@ enum err drain_depart(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     path_query(p, "force", opts_has(o, "yes") || accepted > 0 ? "true" : NULL);
-    e = call_with_loss(c, "DELETE", p, out, em);
+    e = send_departure(c, o, "DELETE", p, out, em);
     loss = json_object_get(*out, "loss");
     if (was_refused(c)) {
         (void)print_loss(loss, name);
@@ -514,7 +541,7 @@ enum err drain_demote(struct cli *c, const struct opts *o,
     path_segment(&p, id);
     path_fixed(&p, "/demote");
     path_query(&p, "force", is_forced ? "true" : NULL);
-    e = api_call(c, "POST", path_text(&p), NULL, out, em);
+    e = send_departure(c, o, "POST", &p, out, em);
     if (was_refused(c))
         advise_drain(drain, name, em);
     return e;
@@ -583,6 +610,8 @@ static enum err show_status(struct cli *c, const char *name,
         printf(" is not draining. A drain would copy %s.\n", remaining);
     else
         printf(" is draining, with %s left to copy.\n", remaining);
+    if (has_state(drain, "none") && *api_str(drain, "obstacle") != '\0')
+        term_line(stdout, api_str(drain, "obstacle"));
     print_remaining(stdout, drain);
     (void)print_configs(stdout, drain, UNCOPIED_CONFIGS);
     (void)print_other_losses(stdout, drain,
@@ -637,10 +666,12 @@ static enum err follow_drain(struct cli *c, const char *name, const char *id,
 
     while (!has_ended && clock_mono_ms() - progress_ms < STALLED_MS) {
         uint64_t progress = sum_progress(*drain);
+        const char *obstacle = api_str(*drain, "obstacle");
 
         describe_remaining(*drain, remaining, sizeof remaining);
         if (strcmp(remaining, shown) != 0)
-            cli_note(c, "Draining %s: %s left to copy.", name, remaining);
+            cli_note(c, "Draining %s: %s left to copy.%s%s", name, remaining,
+                     *obstacle != '\0' ? " " : "", obstacle);
         memcpy(shown, remaining, sizeof shown);
         if (!watch_next(&w, &e, em))
             break;
@@ -744,8 +775,9 @@ static enum err finish_drain(struct cli *c, const char *name, const char *id,
     return printed;
 }
 
-enum err drain_and_remove(struct cli *c, const char *name, const char *id,
-                          struct path *p, json_t **out, struct errmsg *em)
+enum err drain_and_remove(struct cli *c, const struct opts *o, const char *name,
+                          const char *id, struct path *p, json_t **out,
+                          struct errmsg *em)
 {
     json_auto_t *drain = NULL;
     enum err e = call_drain(c, "PUT", id, &drain, em);
@@ -755,7 +787,7 @@ enum err drain_and_remove(struct cli *c, const char *name, const char *id,
     if (e != ERR_OK)
         return e;
     path_query(p, "drained", "true");
-    e = api_call(c, "DELETE", path_text(p), NULL, out, em);
+    e = send_departure(c, o, "DELETE", p, out, em);
     if (e == ERR_OK)
         warn_about_overlays(json_object_get(*out, "loss"), name);
     return e;

@@ -23,7 +23,7 @@ extern const struct opt drain_options[];
 
 /* In these functions, `cluster` is the response of GET /cluster, and `p` is the path of the DELETE,
  * to which they add a parameter. The caller releases the response in `*out`, also after an error.
- * ERR_CONFLICT: the cluster would lose content. */
+ * ERR_CONFLICT: the cluster would lose content or its majority. */
 
 /* Remove the member `id`, or let the node leave if `id` is NULL, and print the loss report on
  * standard error. --yes accepts a loss. A terminal asks; ERR_CANCELLED if the user declines. */
@@ -38,6 +38,7 @@ ERR_RESULT enum err drain_demote(struct cli *c, const struct opts *o,
                                  json_t **out, struct errmsg *em);
 
 /* Drain the member `id`, and remove it if the cluster confirms that nothing is lost. */
-ERR_RESULT enum err drain_and_remove(struct cli *c, const char *name,
-                                     const char *id, struct path *p,
-                                     json_t **out, struct errmsg *em);
+ERR_RESULT enum err drain_and_remove(struct cli *c, const struct opts *o,
+                                     const char *name, const char *id,
+                                     struct path *p, json_t **out,
+                                     struct errmsg *em);

@@ -1966,7 +1966,9 @@ void consensus_handle_request(struct consensus *c, struct stream *s,
 static void advance_leaving(struct consensus *c)
 {
     struct member_status *left = consensus_member_status(c, &c->left_id), *s;
-    bool is_out = c->frames == NULL || c->state.servers_len < 2 ||
+    /* A sole server first adds the members that have just joined. */
+    bool is_out = c->frames == NULL || c->state.servers_len == 0 ||
+                  (c->state.servers_len == 1 && c->statuses.len < 2) ||
                   (c->state.is_leader && !has_server(c, &c->left_id));
 
     if (left != NULL)
@@ -2249,6 +2251,38 @@ static bool can_spare(const struct consensus *c, const struct node_id *id)
                   consensus_is_responsive(c, &s->node);
     }
     return 2 * online > voters;
+}
+
+/* Are `others` a majority of `voters` only together with one more? */
+static bool lacks_one_vote(size_t others, size_t voters)
+{
+    return 2 * others <= voters && 2 * (others + 1) > voters;
+}
+
+bool consensus_needs_voter(const struct consensus *c, const struct node_id *id)
+{
+    size_t voters = 0, staying = 0, online = 0;
+    bool is_voter = false, is_online = false;
+
+    for (size_t i = 0; c->is_in_cluster && i < c->state.servers_len; i++) {
+        const struct consensus_server *s = &c->servers[i];
+        const struct member_status *m = map_get(&c->statuses, &s->node);
+
+        if (s->role != CONSENSUS_VOTER)
+            continue;
+        voters++;
+        if (m == NULL || status_is_consumer(m))
+            continue;
+        if (node_id_equal(&s->node, id)) {
+            is_voter = true;
+            is_online = consensus_is_responsive(c, id);
+        } else {
+            staying++;
+            online += consensus_is_responsive(c, &s->node);
+        }
+    }
+    return (is_voter && lacks_one_vote(staying, voters)) ||
+           (is_online && lacks_one_vote(online, voters));
 }
 
 void consensus_leave(struct consensus *c, const struct node_id *id,

@@ -105,6 +105,9 @@ void consensus_hint_voters(struct consensus *c, const struct node_id *ids,
 typedef void consensus_left_fn(enum err e, void *arg);
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
+/* After an error of consensus_leave(): would the departure of the member cost the majority? That is
+ * the case if the online voters, or all voters that are still members, are a majority only with it. */
+bool consensus_needs_voter(const struct consensus *c, const struct node_id *id);
 
 /* How the keys of a node relate to those of the leader. The values are part of the protocol. */
 enum keys_agreement {

@@ -543,17 +543,17 @@ ROUTE("GET", V1 "/cluster", "getCluster", "", BODY_NONE, SCOPE_NODE_READ,
 ROUTE("POST", V1 "/cluster", "newCluster", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
       handle_cluster_new)
 ROUTE("DELETE", V1 "/cluster", "leaveCluster",
-      "stay_closed report new_identity force", BODY_NONE, SCOPE_ADMIN,
-      handle_cluster_leave)
+      "stay_closed report new_identity force lose_majority", BODY_NONE,
+      SCOPE_ADMIN, handle_cluster_leave)
 ROUTE("POST", V1 "/cluster/join", "joinCluster", "report", BODY_JSON,
       SCOPE_ADMIN, handle_cluster_join)
 ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember",
-      "keep_invitations drained force", BODY_NONE, SCOPE_ADMIN,
+      "keep_invitations drained force lose_majority", BODY_NONE, SCOPE_ADMIN,
       handle_member_delete, .consumer_cannot = "remove other members",
       .consumer_may_name_self = true,
       .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
-ROUTE("POST", V1 "/cluster/members/{id}/demote", "demoteMember", "force",
-      BODY_NONE, SCOPE_ADMIN, handle_member_demote,
+ROUTE("POST", V1 "/cluster/members/{id}/demote", "demoteMember",
+      "force lose_majority", BODY_NONE, SCOPE_ADMIN, handle_member_demote,
       .consumer_cannot = "drain or demote members",
       .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
 ROUTE("POST", V1 "/cluster/members/{id}/labels", "changeMemberLabels", "",

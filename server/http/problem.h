@@ -234,6 +234,10 @@
     X(CLUSTER_ACCESS, "cluster_access", 409, false,                            \
       "The cluster's users, tokens and remote access were not changed",        \
       "See `detail` for the reason.")                                          \
+    X(CLUSTER_MAJORITY, "cluster_majority", 409, false,                        \
+      "The cluster would lose its majority",                                   \
+      "Start the offline members or add a permanent full member, and repeat "  \
+      "the request. To accept the loss, add `lose_majority=true`.")            \
     X(CLUSTER_NOT_DRAINED, "cluster_not_drained", 409, false,                  \
       "The removal could lose content",                                        \
       "`loss` has the loss report. Drain the member with PUT "                 \

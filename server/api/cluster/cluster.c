@@ -51,6 +51,7 @@ struct cluster_job {
     bool keeps_invitations;  /* input of remove */
     bool needs_drain;        /* input of remove */
     bool is_forced;          /* input of remove, leave and demote */
+    bool may_lose_majority;  /* likewise */
     bool returns_report;     /* input of join and leave */
     bool stays_closed;       /* input of leave */
     bool renews_identity;    /* input of leave */
@@ -61,6 +62,8 @@ struct cluster_job {
     loss_check_fn *forbids;   /* decides whether `loss` forbids the change */
     job_fn *depart;           /* runs unless it does */
     bool is_undrained;        /* refused because of `loss` */
+    enum err handover;        /* of the member's vote */
+    bool costs_majority;      /* refused, unless `may_lose_majority` */
     bool was_removed;     /* the member, before this request could remove it */
     bool needs_permanent; /* refused, because this node is ephemeral */
     bool
@@ -265,35 +268,52 @@ static void check_loss(struct cluster_job *job, loss_check_fn *forbids,
                 on_loss_report, job);
 }
 
+/* `handover` is the result of consensus_leave(). If the departure would cost the majority without the
+ * caller's consent, fail the job and return false. */
+static bool check_majority(struct cluster_job *job, enum err handover)
+{
+    const struct node *n = job->job.node;
+
+    job->handover = handover;
+    job->costs_majority =
+        handover != ERR_OK && n->cluster.now != NULL && !has_one_member(n) &&
+        consensus_needs_voter(node_kv_consensus(job->job.daemon->fleet->kv),
+                              &job->id);
+    if (!job->costs_majority || job->may_lose_majority)
+        return true;
+    job_finish(&job->job, ERR_REFUSED);
+    return false;
+}
+
 /* Would every peer be admitted if this node had no cluster? */
 static bool opens_without_cluster(const struct node *n)
 {
     return n->access.rule == ACCESS_ANYONE;
 }
 
-/* The node has tried to transfer its vote to another member. It leaves even if that
- * failed, because a node must be able to leave a broken cluster. */
 static void leave_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
+    struct node *n = job->job.node;
 
-    cluster_leave(job->job.node, on_changed, job);
+    if (!check_majority(job, e))
+        return;
+    /* Save the rule first, so that the node stays closed if it crashes while leaving. */
+    e = job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n)
+            ? node_access_set(n, ACCESS_MEMBERS, NULL, 0)
+            : ERR_OK;
+    if (e == ERR_OK)
+        cluster_leave(n, on_changed, job);
+    else
+        job_finish(&job->job, e);
 }
 
 static void begin_leaving(void *arg)
 {
     struct cluster_job *job = arg;
-    struct node *n = job->job.node;
-    enum err e = ERR_OK;
 
-    /* Save the rule first, so that the node stays closed if it crashes while leaving. */
-    if (job->stays_closed && n->cluster.now != NULL && opens_without_cluster(n))
-        e = node_access_set(n, ACCESS_MEMBERS, NULL, 0);
-    if (e == ERR_OK)
-        consensus_leave(node_kv_consensus(job->job.daemon->fleet->kv),
-                        &n->key.id, leave_now, job);
-    else
-        job_finish(&job->job, e);
+    consensus_leave(node_kv_consensus(job->job.daemon->fleet->kv), &job->id,
+                    leave_now, job);
 }
 
 /* The membership stays with the other machine. A full member without a clone would abandon its vote. */
@@ -408,7 +428,7 @@ static void remove_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
 
-    if (finish_if_removed(job))
+    if (finish_if_removed(job) || !check_majority(job, e))
         return;
     job->documents = list_documents(job->job.node, &job->id);
     e = list_usable_codes(job);
@@ -446,6 +466,8 @@ static void demote_now(enum err e, void *arg)
 {
     struct cluster_job *job = arg;
 
+    if (!check_majority(job, e))
+        return;
     e = list_usable_codes(job);
     if (e == ERR_OK)
         e = cluster_demote(job->job.node, &job->id, &job->job.em);
@@ -916,6 +938,37 @@ static json_t *json_loss(const struct call *c)
     return job->loss != NULL ? json_loss_report(c, job->loss) : json_null();
 }
 
+#define UNTIL_RECOVERY                                                         \
+    "change keys, channels, configurations or shared settings until you "      \
+    "recover the keys."
+
+/* NULL unless the departure has cost the majority. */
+static json_t *json_majority_warning(const struct cluster_job *job)
+{
+    return job->costs_majority
+               ? json_string("The cluster has lost its majority, and "
+                             "cannot " UNTIL_RECOVERY
+                             " Run `firn cluster recover` on a full member.")
+               : NULL;
+}
+
+static void refuse_for_majority(struct call *c, const char *name,
+                                const char *outcome)
+{
+    const struct cluster_job *job = c->job;
+
+    if (job->handover == ERR_BUSY)
+        reply_problem(c, PROBLEM_TOO_BUSY,
+                      "%s %s: another voter is handing over its vote.", name,
+                      outcome);
+    else
+        reply_problem(c, PROBLEM_CLUSTER_MAJORITY,
+                      "%s %s: it is a voter, and no other member could take "
+                      "over its vote. "
+                      "Without it, the cluster cannot " UNTIL_RECOVERY,
+                      name, outcome);
+}
+
 /* Respond to a failed departure. `outcome` is a phrase such as "was not removed". */
 static void refuse_departure(struct call *c, const char *name,
                              const char *outcome)
@@ -923,6 +976,10 @@ static void refuse_departure(struct call *c, const char *name,
     const struct cluster_job *job = c->job;
     char reason[80];
 
+    if (job->costs_majority && !job->may_lose_majority) {
+        refuse_for_majority(c, name, outcome);
+        return;
+    }
     if (job->job.err != ERR_REFUSED || !job->is_undrained) {
         reply_cluster_err(c);
         return;
@@ -939,6 +996,12 @@ static void refuse_departure(struct call *c, const char *name,
         job->needs_drain ? explain_undrained(job->loss) : reason);
 }
 
+static bool read_consent(struct call *c, struct cluster_job *job)
+{
+    return read_flag(c, "force", &job->is_forced) &&
+           read_flag(c, "lose_majority", &job->may_lose_majority);
+}
+
 static void reply_left(struct call *c)
 {
     const struct cluster_job *job = c->job;
@@ -946,7 +1009,9 @@ static void reply_left(struct call *c)
     if (job->job.err != ERR_OK)
         refuse_departure(c, "This node", "has not left");
     else if (job->returns_report && !job->renews_identity)
-        reply_json(c, 200, json_pack("{s:o}", "loss", json_loss(c)));
+        reply_json(c, 200,
+                   json_pack("{s:o, s:o*}", "loss", json_loss(c), "warning",
+                             json_majority_warning(job)));
     else
         reply_no_content(c);
 }
@@ -957,8 +1022,7 @@ void handle_cluster_leave(struct call *c)
 
     if (job != NULL && read_flag(c, "stay_closed", &job->stays_closed) &&
         read_flag(c, "new_identity", &job->renews_identity) &&
-        read_flag(c, "report", &job->returns_report) &&
-        read_flag(c, "force", &job->is_forced))
+        read_flag(c, "report", &job->returns_report) && read_consent(c, job))
         call_run_any(c, reply_left);
 }
 
@@ -1069,11 +1133,11 @@ static void remove_answered(struct call *c)
     call_name_object(c, job->member_name);
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
-                   json_pack("{s:o, s:o, s:O?, s:o}", "withdrawn_codes",
+                   json_pack("{s:o, s:o, s:O?, s:o, s:o*}", "withdrawn_codes",
                              json_u64(job->revoked), "revoked_invitations",
                              json_list(job->ended, job->ended_len, json_code),
-                             "documents", job->documents, "loss",
-                             json_loss(c)));
+                             "documents", job->documents, "loss", json_loss(c),
+                             "warning", json_majority_warning(job)));
     else if (job->was_removed)
         reply_former_member(c);
     else
@@ -1095,8 +1159,7 @@ void handle_member_delete(struct call *c)
 
     if (job != NULL && read_member(c, &job->id) &&
         read_flag(c, "keep_invitations", &job->keeps_invitations) &&
-        read_flag(c, "drained", &job->needs_drain) &&
-        read_flag(c, "force", &job->is_forced))
+        read_flag(c, "drained", &job->needs_drain) && read_consent(c, job))
         call_run_any(c, remove_answered);
 }
 
@@ -1107,9 +1170,10 @@ static void reply_demoted(struct call *c)
     call_name_object(c, job->member_name);
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
-                   json_pack("{s:o, s:o}", "revoked_invitations",
+                   json_pack("{s:o, s:o, s:o*}", "revoked_invitations",
                              json_list(job->ended, job->ended_len, json_code),
-                             "loss", json_loss(c)));
+                             "loss", json_loss(c), "warning",
+                             json_majority_warning(job)));
     else
         refuse_departure(c, job->member_name, "was not demoted");
 }
@@ -1118,8 +1182,7 @@ void handle_member_demote(struct call *c)
 {
     struct cluster_job *job = new_job(c, demote_run);
 
-    if (job != NULL && read_member(c, &job->id) &&
-        read_flag(c, "force", &job->is_forced))
+    if (job != NULL && read_member(c, &job->id) && read_consent(c, job))
         call_run_any(c, reply_demoted);
 }
 

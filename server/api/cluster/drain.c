@@ -144,6 +144,38 @@ static json_t *json_overlays(const struct call *c, const struct loss_report *r)
     return items;
 }
 
+#define CANNOT_FINISH "A drain cannot finish at present"
+
+static json_t *json_image_obstacle(const struct loss_image *im)
+{
+    json_auto_t *reason = json_reason(&im->item);
+
+    if (reason == NULL)
+        return NULL;
+    return json_sprintf(CANNOT_FINISH ", because of the image %s:%s: %s.",
+                        im->name, im->version, json_string_value(reason));
+}
+
+/* NULL if other nodes can take everything. */
+static json_t *json_obstacle(const struct call *c, const struct loss_report *r)
+{
+    if (r->copying == r->remaining && r->losses.copying == r->losses.total)
+        return NULL;
+    for (size_t i = 0; i < r->listed_len; i++)
+        if (r->listed[i].item.state != DRAIN_COPYING)
+            return json_image_obstacle(&r->listed[i]);
+    for (size_t i = 0; i < r->losses.len; i++) {
+        const struct loss *loss = &r->losses.at[i];
+
+        if (loss->state != LOSS_COPYING &&
+            caller_may_see_hold(&c->caller, loss->kind, loss->name))
+            return json_sprintf(CANNOT_FINISH ", because of the %s %s: %s.",
+                                hold_kinds[loss->kind].text, loss->name,
+                                loss_state_reason(loss->state));
+    }
+    return json_string(CANNOT_FINISH ".");
+}
+
 json_t *json_loss_report(const struct call *c, const struct loss_report *r)
 {
     return json_merge(
@@ -156,8 +188,9 @@ json_t *json_loss_report(const struct call *c, const struct loss_report *r)
                   "configurations", json_configurations(c, r), "items",
                   json_list(r->listed, r->listed_len, json_image)),
         json_pack(
-            "{s:b, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "safe", loss_is_safe(r),
-            "inventory", loss_inventory_text(r->inventory), "loss_count",
+            "{s:o*, s:b, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "obstacle",
+            json_obstacle(c, r), "safe", loss_is_safe(r), "inventory",
+            loss_inventory_text(r->inventory), "loss_count",
             json_u64(r->losses.total), "loss_bytes", json_u64(r->losses.bytes),
             "copied_bytes", json_u64(r->losses.copied_bytes), "losses",
             json_losses(c, &r->losses), "overlay_count",

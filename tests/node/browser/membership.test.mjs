@@ -1,10 +1,11 @@
 // The life of a cluster on the Nodes page, from two fresh nodes and by clicks alone.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, choose, missing, openBrowser, openPage,
   press } from '../lib/browser.mjs';
-import { startNode } from '../lib/cluster.mjs';
+import { formCluster, startNode, untilVoters } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -33,6 +34,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await press(page, 'Create cluster');
     await dialog(page).getByLabel('Cluster name').fill('lab');
     await press(dialog(page), 'Create');
+    await press(dialog(page), 'Create invitation');
     await shows(page.locator('.join-status'), 'Waiting for the node');
     const command = await page.locator('.command code').innerText();
     await page.getByText('The node does not appear?').click();
@@ -56,22 +58,21 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(page.locator('.node-card'), 'site oslo');
   });
 
-  await t.test('loading an address creates no invitation, and the dialog creates one that replaces hosts', async () => {
-    const count = async () => (await atlas.api('GET', '/cluster/invitations')).items.length;
-    const before = await count();
-    const visitor = await context.newPage();
-    // Scripts of the test would count as a click.
-    await visitor.addInitScript(() =>
-      Object.defineProperty(navigator, 'userActivation', { value: { isActive: false } }));
-    await visitor.goto(atlas.url('/#/nodes/add'));
-    await visitor.getByRole('button', { name: 'Create invitation' }).waitFor();
-    assert.equal(await count(), before);
-    await dialog(visitor).getByLabel('Replace:').check();
-    await press(dialog(visitor), 'Create invitation');
-    await shows(dialog(visitor), 'admits one consumer until');
-    const { id } = (await atlas.api('GET', '/cluster/invitations')).items.find((it) => it.replace);
-    await atlas.api('DELETE', `/cluster/invitations/${id}`);
-    await visitor.close();
+  await t.test('Add node creates only the invitation that the user has chosen', async () => {
+    const usable = async () => (await atlas.api('GET', '/cluster/invitations')).items.filter((it) => !it.used_by);
+    for (const replace of [false, true]) {
+      if (replace) await page.goto(atlas.url('/#/nodes/add'));
+      else await press(page, 'Add node');
+      await dialog(page).getByLabel('Role').selectOption(replace ? 'replace' : 'consumer');
+      await dialog(page).getByText('Other options').click();
+      await assertAccessible(page);
+      await press(dialog(page), 'Create invitation');
+      await shows(dialog(page), 'admits one consumer until');
+      await press(dialog(page), 'Close');
+      const invitations = await usable();
+      assert.deepEqual(invitations.map((it) => [it.consumer, it.replace]), [[true, replace]]);
+      await atlas.api('DELETE', `/cluster/invitations/${invitations[0].id}`);
+    }
   });
 
   await t.test('the details test the connection, and offer the diagnostic report', async () => {
@@ -192,6 +193,61 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     assert.equal((await atlas.api('GET', '/access')).open_without_cluster, false);
     await assertAccessible(page);
     assertCalm(page);
+  });
+});
+
+test('three members shrink to one', { skip: missing }, async (t) => {
+  const nodes = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => startNode(t, { name, discovery: ['exchange'] })));
+  const [atlas, birch, cedar] = nodes;
+  await formCluster(nodes);
+  await untilVoters(nodes, 3);
+  const page = await openPage(await (await openBrowser(t)).newContext({ viewport: { width: 1440, height: 900 } }), birch.url('/'));
+  const card = (name) => page.locator('.node-card', { hasText: name });
+
+  await t.test('a card has the stored figure of the tile and the client, and names the invitation', async () => {
+    const folder = tempDir(t);
+    writeFileSync(`${folder}/disk`, noise(3 << 20));
+    await birch.succeed(['add', folder]);
+    await shows(card('birch'), /3\.0\d MiB stored/);
+    await shows(page.getByRole('region', { name: 'Storage' }), /3\.0\d MiB stored/);
+    assert.match(await birch.output(['status']), /^storage +3\.0\d* MiB used/m);
+    await until('another member has the figure', async () =>
+      (await atlas.topology()).nodes.find(({ id }) => id === birch.id).bytes >= 3 << 20);
+    await shows(card('atlas'), 'named in an invitation');
+  });
+
+  await t.test('Remove predicts a blocked drain, and the pending removal survives a reload', async () => {
+    await birch.addImage('web:1');
+    await birch.api('PUT', '/images/web/1/placement?wait=60', { json: { replicas: 3 } });
+    await page.goto(birch.url('/#/nodes'));
+    await choose(row(page, cedar), 'Remove…');
+    await shows(dialog(page), 'A drain cannot finish at present, because of the image web:1: it needs 3 replicas, but only 2');
+    assert.equal(await dialog(page).getByLabel('Drain cedar first').isChecked(), false);
+    await dialog(page).getByLabel('Drain cedar first').check();
+    await press(dialog(page), 'Remove');
+    await shows(row(page, cedar), /Drain blocked\s*Removal pending/);
+    await page.reload();
+    await shows(row(page, cedar), /Drain blocked\s*Removal pending/);
+    await page.goto(birch.url('/#/files'));
+    await birch.api('PUT', '/images/web/1/placement', { json: { replicas: 2 } });
+    await page.getByText('cedar was removed').waitFor();
+  });
+
+  await t.test('the removal of the offline leader needs consent, and Nodes shows the missing majority', async () => {
+    await untilVoters([atlas, birch], 1);
+    const isLeader = (await birch.api('GET', '/cluster')).keys.leader === birch.id;
+    const [leader, survivor] = isLeader ? [birch, atlas] : [atlas, birch];
+    await page.goto(survivor.url('/#/nodes'));
+    await leader.stop();
+    await shows(row(page, leader), 'Offline');
+    await choose(row(page, leader), 'Remove…');
+    await press(dialog(page), 'Remove');
+    await shows(dialog(page), /Continue without a majority\?.*was not removed: it is a voter/);
+    assert.equal((await survivor.api('GET', '/nodes')).items.length, 2);
+    await press(dialog(page), 'Continue');
+    await shows(page.locator('.page-head'), '1 node, no majority');
+    await shows(page.locator('.problem'), 'firn cluster recover');
+    await assertAccessible(page);
   });
 });
 

@@ -8,12 +8,13 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
-import { admit, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
+import { code, firn, program } from '../lib/cli.mjs';
+import { admit, formCluster, joinAll, startNodes, untilVoters } from '../lib/cluster.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, hasReplica, stateOf } from '../lib/stored.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
 import { until, untilEqual } from '../lib/wait.mjs';
 
 async function startCluster(t, settings) {
@@ -149,6 +150,53 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal((await a.getBytes(hash)).length, 1 << 20);
   });
 
+  test('a departure that costs the majority needs consent', async (t) => {
+    const [a, b] = await startCluster(t, { a: [], b: [] });
+    const [consumer] = await startNodes(t, ['c'], { discovery: ['exchange'] });
+    await admit(a, consumer, '--consumer');
+    await untilVoters([a, b], 1);
+    await b.stop();
+    await a.fails(['cluster', 'leave'], code.failed, /has not left: it is a voter[^]*add --yes/);
+    await b.restart({ samePort: true });
+    await untilVoters([a, b], 1);
+    await a.stop();
+    const member = `/api/v1/cluster/members/${a.id}`;
+    for (const [method, path] of [['DELETE', `${member}?force=true`], ['POST', `${member}/demote?force=true`]]) {
+      const { status, body } = await b.call(method, path);
+      assert.deepEqual([status, body.code], [409, 'cluster_majority'], path);
+    }
+    assert.doesNotMatch((await b.succeed(['cluster', 'remove', 'c'])).err, /majority/);
+
+    const { code: exit, screen } = await onTerminal([program, '--url', b.url(''), 'cluster', 'remove', 'a'], { input: 'y\ny\n' });
+    assert.match(screen, /a was not removed: it is a voter[^]*Continue without a majority\?[^]*Warning: The cluster has lost its majority/);
+    assert.equal(exit, 0);
+    await until('the recovery succeeds', async () => (await b.cli(['cluster', 'recover', '--yes'])).code === 0);
+    await until('the keys work', async () => (await b.cli(['kv', 'set', 'ready', '1'])).code === 0);
+  });
+
+  test('a departure that keeps the majority needs no consent', async (t) => {
+    const [a, b, c, d] = await startCluster(t, { a: [], b: [], c: [], d: [] });
+    const departs = async (node, args, survivor) => {
+      assert.doesNotMatch((await node.succeed(['cluster', ...args])).err, /majority/);
+      await until(`the keys work after ${args}`, async () => (await survivor.cli(['kv', 'set', 'ready', '1'])).code === 0);
+    };
+    await untilVoters([a, b, c, d], 3);
+    await a.stop();
+    await departs(b, ['remove', 'a'], b);
+    await until('the three members vote', async () => {
+      const { voters } = (await b.api('GET', '/cluster')).keys;
+      return voters.length === 3 && !voters.includes(a.id);
+    });
+    await d.stop();
+    await departs(b, ['remove', '--drain', 'c'], b);
+    await departs(b, ['remove', 'd'], b);
+    await untilVoters([b], 1);
+    const [late] = await startNodes(t, ['late'], { discovery: ['exchange'] });
+    await late.succeed(['cluster', 'join', await b.quiet('cluster', 'invite')]);
+    await departs(b, ['leave'], late);
+    await late.succeed(['cluster', 'leave']);
+  });
+
   test('a tag that the successor uses for older content is handed over under another name', async (t) => {
     const [a, b] = await startCluster(t, { a: [], b: [] });
     const long = '\u00e9'.repeat(127);
@@ -221,6 +269,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.restart({ samePort: true });
     await until('the member is back', async () => (await drainOf(a, b)).inventory === 'complete');
 
+    assert.match(await a.output(['cluster', 'drain', '--status', 'b']), /not draining.*\nA drain cannot finish at present, because of the /);
     const failed = await a.fails(['cluster', 'remove', '--drain', 'b'], code.failed, /The drain of b cannot finish/);
     for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/,
       /document private \(1 value, .*no other member has joined this document/]) assert.match(failed.err, line);

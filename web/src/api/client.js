@@ -16,6 +16,7 @@ export class Problem extends Error {
     this.isUnconfirmed = false; // the request was a change, which may have been applied
     this.hint = advice;
     this.details = details;
+    this.loss = document.loss; // cluster_not_drained: the loss report
     this.file = document.file; // foreign_file: the current version
     /** @type {import('../state/conflicts.js').Conflict | undefined} */
     this.conflict = undefined;

@@ -46,7 +46,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(options?: Query) => Path<never, Rest.JoinReport>} clusterJoin
  * @property {(id: string, options?: Query) =>
  *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
- * @property {(id: string) => Path<Rest.Drain>} memberDrain
+ * @property {(id: string, options?: Query) => Path<Rest.Drain>} memberDrain
  * @property {(id: string) => string} memberLabels
  * @property {(id: string, options?: Query) => Path<never, { revoked_invitations: Rest.Invitation[] }>} memberDemote
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
@@ -199,7 +199,7 @@ export const routes = /** @type {Routes} */ ({
   ownCluster: (options = {}) => `api/v1/cluster${query(options)}`,
   clusterJoin: (options = {}) => `api/v1/cluster/join${query(options)}`,
   member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
-  memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
+  memberDrain: (id, options = {}) => `api/v1/cluster/members/${part(id)}/drain${query(options)}`,
   memberLabels: (id) => `api/v1/cluster/members/${part(id)}/labels`,
   memberDemote: (id, options = {}) => `api/v1/cluster/members/${part(id)}/demote${query(options)}`,
   topology: (filter = {}) => `${base}/topology${query(filter)}`,

@@ -6,9 +6,9 @@ import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import { whyNot } from '../state/login.js';
 import { hasMemberList, machines } from '../state/nodes.js';
-import { node, watchNode } from '../state/node.js';
+import { node, verdict, watchNode, watchVerdict } from '../state/node.js';
 import { clusterState, drainPoll, hasAllRows, rows } from '../state/node_rows.js';
-import { complain, hrefOf, route } from '../state/page.js';
+import { hrefOf, route } from '../state/page.js';
 import { loadPeers, peers, peersProblem, watchDiscovery, watchPeers } from '../state/peers.js';
 import { nodesHref, selectNode } from '../state/subject.js';
 import { links, needle, picture, search, watchTopology } from '../state/topology.js';
@@ -17,7 +17,7 @@ import { DiscoveryList } from '../components/discovery.js';
 import { LinksTable, SiteLinks } from '../components/links_table.js';
 import { NodeDrawer } from '../components/nodes/nodes_details.js';
 import { leave, whyNotPermanent } from '../components/nodes/nodes_drain.js';
-import { addNode, chooseInvitation, ClusterStart } from '../components/nodes/nodes_join.js';
+import { addNode, ClusterStart } from '../components/nodes/nodes_join.js';
 import { MachinesTable, StateFilter } from '../components/nodes/nodes_table.js';
 import { Page, Tabs } from '../components/page.js';
 import { PeerForm } from '../components/peer_form.js';
@@ -73,6 +73,8 @@ function Tables() {
     </section>`;
 }
 
+const noMajority = () => verdict.value?.problems.find((it) => it.code === 'no_majority');
+
 function summary() {
   const members = rows.value.filter((row) => row.isMember || (!hasMemberList.value && row.state === 'offline'));
   const offline = members.filter((row) => row.state === 'offline').length;
@@ -80,19 +82,18 @@ function summary() {
   if (clusterState.value === 'removed')
     return `This node was removed from the cluster ${visible(node.value?.cluster.name)}. It needs a new invitation to rejoin.`;
   return hasAllRows.value && members.length > 0 && `${`Cluster ${visible(node.value?.cluster.name)}`.trim()}: ${
-    count(members.length, 'node')}, ${offline ? `${offline} offline` : members.length > 1 ? 'all online' : 'online'}`;
+    count(members.length, 'node')}, ${
+    [offline && `${offline} offline`, noMajority() && 'no majority'].filter(Boolean).join(', ') || (members.length > 1 ? 'all online' : 'online')}`;
 }
 
-/** Other pages link to #/nodes/add. Only a click creates an invitation: loading an address must not. */
+/** Other pages link to #/nodes/add. */
 function useAddLink() {
   const isWanted = route.value.part === 'add' && clusterState.value;
   useEffect(() => {
     if (!isWanted) return;
     location.replace(hrefOf('nodes'));
     if (whyNot('admin') || whyNotPermanent('') || isWanted === 'none' || isWanted === 'removed') return;
-    if (navigator.userActivation?.isActive || isWanted === 'secret')
-      addNode().catch((error) => complain(error, 'Creating the invitation'));
-    else chooseInvitation();
+    addNode();
   }, [isWanted]);
 }
 
@@ -100,16 +101,19 @@ export function Nodes() {
   useEffect(watchTopology, []);
   useEffect(watchPeers, []);
   useEffect(watchNode, []);
+  useEffect(watchVerdict, []);
   useEffect(drainPoll.watch, []);
   useAddLink();
   const state = clusterState.value;
+  const problem = noMajority();
   const isOutside = state === 'none' || state === 'removed';
   const actions = state === 'removed'
     ? html`<${Button} scope="admin" doing="Leaving the cluster" onClick=${() => leave(rows.value[0])}>Leave cluster…</${Button}>`
-    : state && !isOutside && html`<${Button} kind="primary" icon="plus" scope="admin" doing="Creating the invitation"
-      why=${whyNotPermanent('invite other nodes')} onClick=${() => addNode()}>Add node</${Button}>`;
+    : state && !isOutside && html`<${Button} kind="primary" icon="plus" scope="admin"
+      why=${whyNotPermanent('invite other nodes')} onClick=${addNode}>Add node</${Button}>`;
   return html`
     <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
+      ${problem && html`<p class="problem" role="status">${problem.title}. ${problem.remedy} <code>${problem.command}</code></p>`}
       ${state !== 'removed' && !(isOutside && rows.value.length < 2) && html`
         <section class="card map-card" aria-label="Topology">
           <h2 class="offscreen">Topology</h2><${MapTools} /><${LiveTopology} search=${needle.value} /></section>`}

@@ -1,5 +1,5 @@
 // The rows of the Nodes page: what the member list, the peer table and the drains say about each node.
-import { computed, signal } from '@preact/signals';
+import { computed, effect, signal } from '@preact/signals';
 import { call, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
@@ -23,6 +23,13 @@ export const clusterState = computed(() => node.value?.cluster.state);
 const drains = signal(new Map());
 /** Members that this page is removing; a request about one of them could fail. */
 export const departing = new Set();
+/**
+ * The members that this tab removes when their drain is done, by id. They outlast a reload.
+ * @type {Signal<Record<string, { name: string, keepsInvitations: boolean } | undefined>>}
+ */
+export const pendingRemovals = signal(JSON.parse(sessionStorage.getItem('firn.removals') ?? '{}'));
+effect(() => sessionStorage.setItem('firn.removals', JSON.stringify(pendingRemovals.value)));
+
 /** @type {Map<string, number>} */
 const blockedSince = new Map();
 // Nodes learn of each other's replicas with a delay, so a drain may be blocked for a moment.

@@ -1,13 +1,14 @@
 // Taking a node out of the cluster: drain, demote, remove and leave.
+import { computed, effect, untracked } from '@preact/signals';
 import { html } from 'htm/preact';
 import { count, percent, size, visible } from '../../lib/format.js';
-import { call, find } from '../../api/client.js';
+import { asProblem, call, find } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { whyNotOnConsumer } from '../../state/login.js';
-import { hasMemberList, machines } from '../../state/nodes.js';
-import { awaitDrainPoll, departing, drainPoll } from '../../state/node_rows.js';
+import { hasMemberList, machines, watchMachines } from '../../state/nodes.js';
+import { awaitDrainPoll, departing, drainPoll, pendingRemovals, rowOf } from '../../state/node_rows.js';
 import { complain, go, idOn, say } from '../../state/page.js';
-import { ask, Bar, confirmLoss } from '../controls.js';
+import { ask, Bar, confirmLoss, withCode } from '../controls.js';
 import { Check, reloadCluster } from './nodes_join.js';
 /** @import { MenuItem } from '../controls.js' */
 /** @import { NodeRow } from '../../state/node_rows.js' */
@@ -76,10 +77,13 @@ const inventoryWarning = ({ inventory }, name) => inventory !== 'complete' &&
 const staleWarning = ({ stale }) => stale && html`<p class="problem">This node has no leader or has not caught up with
   the other members, so it may not know all images and configurations.</p>`;
 
+/** @type {(drain: Rest.Drain) => unknown} */
+const obstacleWarning = ({ obstacle }) => obstacle && html`<p class="problem">${visible(obstacle)}</p>`;
+
 // ---- drain ------------------------------------------------------------------
 
 /** @param {{ row: NodeRow }} props */
-export function DrainProgress({ row: { name, drain } }) {
+export function DrainProgress({ row: { id, name, drain } }) {
   if (!drain || drain.state === 'none') return null;
   const { state, images, remaining } = drain;
   return html`
@@ -89,12 +93,18 @@ export function DrainProgress({ row: { name, drain } }) {
         : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when ${
           remaining ? 'you start or add a node, free space, or lower the number of replicas' : 'the causes below are resolved'}.`
           : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
+      ${pendingRemovals.value[id] && html`<p>This tab removes ${name} when the drain is done. To cancel the removal, end the drain.</p>`}
       ${state !== 'copying' && inventoryWarning(drain, name)}
       ${staleWarning(drain)}
       ${((state === 'done' && drain.safe) || remaining > 0) && html`<${Bar} label="Images that other nodes have"
         percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />`}
       <${Remaining} drain=${drain} />
     </section>`;
+}
+
+/** @type {(id: string, removal?: typeof pendingRemovals.value[string]) => void} */
+function setPending(id, removal) {
+  pendingRemovals.value = { ...pendingRemovals.value, [id]: removal };
 }
 
 /** @type {(method: string, id: string) => Promise<void>} */
@@ -111,15 +121,16 @@ async function startDrain({ id, name }) {
     title: `Drain ${name}?`, confirm: 'Drain', run: () => changeDrain('PUT', id),
     body: html`
       <p>${name} takes no more replicas. Nothing is deleted, and you can end the drain at any time.</p>
-      ${drain.remaining || drain.loss_count ? html`<p>Other nodes will copy ${leftToCopy(drain)}:</p><${Remaining} drain=${drain} />`
+      ${drain.remaining || drain.loss_count ? html`<p>Other nodes must copy ${leftToCopy(drain)}:</p><${Remaining} drain=${drain} />`
         : html`<p>Nothing has to be copied.</p>`}
-      ${inventoryWarning(drain, name)}`,
+      ${obstacleWarning(drain)}${inventoryWarning(drain, name)}`,
   });
   if (answer) go('nodes', id);
 }
 
 /** @param {NodeRow} row */
 async function endDrain({ id, name }) {
+  setPending(id);
   await changeDrain('DELETE', id);
   say(`${name} takes replicas again`);
 }
@@ -151,7 +162,7 @@ function LossReport({ drain, name, stays }) {
   const overlays = !stays && Boolean(drain.overlay_count) && html`<${OverlayWarning} drain=${drain} name=${name} />`;
   const warnings = html`${overlays}${inventoryWarning(drain, name)}${staleWarning(drain)}`;
   if (!drain.loss_count) return html`<p>${isChecked(drain) && !overlays ? 'Nothing is lost.' : 'No image or configuration is lost.'}${drain.remaining > 0 &&
-    ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>${warnings}`;
+    ` ${count(drain.remaining, 'image')} will have too few replicas${drain.obstacle ? '' : ' until other nodes have copied them'}.`}</p>${warnings}`;
   return html`
     <div class="problem">
       <p>Without ${name}, the cluster loses:</p>
@@ -163,18 +174,29 @@ function LossReport({ drain, name, stays }) {
 /** The user accepts only a loss that the dialog has shown. @type {(drain?: Rest.Drain | null) => string} */
 const forceFor = (drain) => (drain?.loss_count ? 'true' : '');
 
-/** @type {(id: string, request: () => Promise<unknown>) => Promise<void>} */
-async function depart(id, request) {
+/**
+ * Sends a departure. If the node refuses it for the sake of the majority, a further dialog asks for that consent.
+ * @type {(send: (consent: { lose_majority?: string }) => Promise<void>) => Promise<void>}
+ */
+const withMajorityConsent = (send) => send({}).catch((error) => {
+  const { code, message } = asProblem(error);
+  if (code !== 'cluster_majority') throw error;
+  confirmLoss({ title: 'Continue without a majority?', confirm: 'Continue', lost: html`<p>${withCode(message)}</p>`,
+    run: () => send({ lose_majority: 'true' }) });
+});
+
+/** @type {(id: string, request: (consent: object) => Promise<unknown>) => Promise<void>} */
+const depart = (id, request) => withMajorityConsent(async (consent) => {
   departing.add(id);
-  if (idOn('nodes')) go('nodes');
+  if (idOn('nodes') === id) go('nodes');
   try {
     await awaitDrainPoll();
-    await request();
+    await request(consent);
     await reloadCluster();
   } finally {
     departing.delete(id);
   }
-}
+});
 
 /** @type {(invitations: Rest.Invitation[]) => string} */
 const revokedText = ({ length }) => (length ? `Revoked ${count(length, 'invitation')}. Add node creates a new one.` : '');
@@ -190,22 +212,55 @@ async function demote(row) {
       <p>${name} can still read everything, but it cannot change the cluster, vote or hold replicas.
         The invitations that it may know are revoked.</p>
       <p>To undo this, you must remove ${name} and invite it again.</p></div>`,
-    async run() {
-      const { revoked_invitations: revoked } = await call('POST', routes.memberDemote(id, { force: forceFor(drain) }));
+    run: () => withMajorityConsent(async (consent) => {
+      const { revoked_invitations: revoked } = await call('POST', routes.memberDemote(id, { force: forceFor(drain), ...consent }));
       await reloadCluster();
       say(`${name} is a consumer`, revokedText(revoked));
-    },
+    }),
   });
 }
 
-/** Resolves when the drain is done or was ended. A blocked drain may still resume. @param {string} id */
-async function awaitDrain(id) {
-  for (;;) {
-    const { state } = await call('GET', routes.memberDrain(id));
-    if (state === 'done' || state === 'none') return state;
-    await new Promise((resolve) => setTimeout(resolve, 1500));
+/** @type {(id: string, removal: { name: string, keepsInvitations: boolean }, options: Record<string, string>) => Promise<void>} */
+const removeNow = (id, { name, keepsInvitations }, options) => depart(id, async (consent) => {
+  const { revoked_invitations: revoked } = await call('DELETE',
+    routes.member(id, { keep_invitations: keepsInvitations ? 'true' : '', ...options, ...consent }));
+  say(`${name} was removed`, revokedText(revoked));
+});
+
+/** The members for whose drain a request waits. */
+const awaited = new Set();
+
+/** A removal stays pending after a timeout, an outage or a blocked drain. @type {(id: string, removal: Parameters<typeof removeNow>[1]) => Promise<void>} */
+async function removeWhenDrained(id, removal) {
+  awaited.add(id);
+  try {
+    await call('GET', routes.memberDrain(id, { wait: 50 }));
+    if (pendingRemovals.value[id]) await removeNow(id, removal, { drained: 'true' });
+    setPending(id);
+  } catch (error) {
+    const { isFromNode, status, loss } = asProblem(error);
+    if (isFromNode && status > 401 && status < 500 && loss?.state !== 'blocked' && pendingRemovals.value[id]) {
+      setPending(id);
+      if (status !== 404) complain(error, `Removing ${removal.name}`);
+    }
   }
+  awaited.delete(id);
 }
+
+/** Keeps the rows current on every page. */
+function watchDrains() {
+  const stops = [watchMachines(), drainPoll.watch()];
+  return () => stops.forEach((stop) => stop());
+}
+
+const hasPendingRemovals = computed(() => Object.values(pendingRemovals.value).some(Boolean));
+effect(() => (hasPendingRemovals.value ? untracked(watchDrains) : undefined));
+
+// Each reload of the rows renews the waits that have ended.
+effect(() => {
+  for (const [id, removal] of Object.entries(pendingRemovals.value))
+    if (removal && rowOf(id)?.state !== 'blocked' && !awaited.has(id)) untracked(() => removeWhenDrained(id, removal));
+});
 
 /** @param {NodeRow} row */
 async function remove(row) {
@@ -213,35 +268,26 @@ async function remove(row) {
   const [drain, { items }] = await Promise.all([readLoss(row), call('GET', routes.invitations())]);
   const reusable = items.filter((it) => it.reusable).length;
   const canDrain = drain?.inventory === 'complete' && !row.isConsumer;
-  /** @type {(answer: Record<string, string>) => Promise<void>} */
-  const removeNow = ({ revoke, drains }) => depart(id, async () => {
-    const { revoked_invitations: revoked } = await call('DELETE',
-      routes.member(id, { keep_invitations: reusable && !revoke ? 'true' : '', drained: drains ? 'true' : '',
-        force: drains ? '' : forceFor(drain) }));
-    say(`${name} was removed`, revokedText(revoked));
-  });
   confirmLoss({
     title: `Remove ${name} from the cluster?`, confirm: 'Remove',
     lost: html`<div class="loss">
       <${LossReport} drain=${drain} name=${name} />
-      ${canDrain && html`<${Check} name="drains" checked>Drain ${name} first, and remove it only if nothing is lost</${Check}>`}
+      ${canDrain && html`${obstacleWarning(drain)}
+        <${Check} name="drains" checked=${!drain.obstacle || drain.loss_count > 0}>Drain ${name} first, and remove it only if nothing is lost</${Check}>`}
       <p>The members then reject ${name}, and it needs a new invitation to rejoin.</p>
       <p>${name} keeps its files, the current content of its documents, and the tokens and logins
         that are stored on it.</p>
       ${reusable > 0 && html`<${Check} name="revoke" checked>Revoke ${
         count(reusable, 'reusable invitation')}, which ${name} may know</${Check}>`}</div>`,
-    async run(answer) {
-      if (!answer.drains) {
-        await removeNow(answer);
+    async run({ revoke, drains }) {
+      const removal = { name, keepsInvitations: reusable > 0 && !revoke };
+      if (!drains) {
+        await removeNow(id, removal, { force: forceFor(drain) });
         return;
       }
       await changeDrain('PUT', id);
-      if (drain?.loss_count || drain?.remaining) {
-        say(`Draining ${name}`, 'Keep this page open. It removes the node when the drain is done.');
-        go('nodes', id);
-      }
-      awaitDrain(id).then((state) => (state === 'done' ? removeNow(answer) : undefined))
-        .catch((error) => complain(error, `Removing ${name}`));
+      setPending(id, removal);
+      if (drain?.loss_count || drain?.remaining) go('nodes', id);
     },
   });
 }
@@ -257,8 +303,8 @@ export async function leave(row) {
         files of other members${join ? '' : ', and needs a new invitation to rejoin'}.</p>
       ${join && html`<p>At its next start, ${row.name} tries to join with its configured invitation. To prevent that,
         remove ${join.source ?? 'the invitation from its settings'}.</p>`}</div>`,
-    run: () => depart(row.id, async () => {
-      await call('DELETE', routes.ownCluster({ force: forceFor(drain) }));
+    run: () => depart(row.id, async (consent) => {
+      await call('DELETE', routes.ownCluster({ force: forceFor(drain), ...consent }));
       say('This node has left the cluster');
     }),
   });

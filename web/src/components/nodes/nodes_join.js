@@ -8,7 +8,7 @@ import { routes } from '../../api/routes.js';
 import { useLoad } from '../../state/loading.js';
 import { machines, readMachines } from '../../state/nodes.js';
 import { loadNode, node } from '../../state/node.js';
-import { complain, say } from '../../state/page.js';
+import { say } from '../../state/page.js';
 import { loadPeers } from '../../state/peers.js';
 import { topologyChanged } from '../../state/topology.js';
 import { ask, Button, Command, Field, FormErrorText, Icon, withCode } from '../controls.js';
@@ -42,7 +42,7 @@ const JoinHelp = () => html`
     <p>The command prints the cause on the new node. These causes are common:</p>
     <ul>
       <li>The new node runs a release that is too old for this cluster. Upgrade it to the version of this node.</li>
-      <li>A firewall blocks the UDP port of this node. Behind NAT, enter the public address under
+      <li>A firewall blocks the UDP port of this node. Behind NAT, create an invitation with the public address, under
         Other options.</li>
       <li>firnd is not running on the new node, or that node is already in a cluster.</li>
     </ul>
@@ -65,8 +65,7 @@ function Waiting({ invitation: { id, code, expires, reusable, consumer } }) {
       ${' '}<strong>Join cluster</strong> in the dashboard of that node.</p>
     <${Command} text=${`firn cluster join ${code}`} what="Join command" />
     <p class="hint">The invitation admits ${reusable ? `any number of ${role}s` : `one ${role}`} until
-      ${' '}${timeText(expires)}. Keep it secret.
-      ${' '}<button type="button" class="link-button" onClick=${chooseInvitation}>Other options…</button></p>
+      ${' '}${timeText(expires)}. Keep it secret.</p>
     <p class=${`join-status ${joined.length ? 'good' : isOver ? 'bad' : 'waiting'}`} role="status">
       ${joined.length ? html`<${Icon} name="check" />${joined.map(peerName).join(', ')} ${
         joined.length > 1 ? 'have' : 'has'} joined the cluster.`
@@ -75,34 +74,37 @@ function Waiting({ invitation: { id, code, expires, reusable, consumer } }) {
     <${FormErrorText} error=${problem} />`;
 }
 
-/** Creates an invitation and shows it. @param {Rest.InvitationAdd} [options] */
-export async function addNode(options = {}) {
-  if (node.value?.cluster.state === 'secret') {
-    ask({ title: 'Add a node', body: html`<p>This cluster has no invitations. To add a node, start
-      it with the same value of the setting <code>cluster.secret</code>. To use invitations, keep the setting,
-      and run <code>firn cluster new</code> on one node.</p>` });
-    return;
-  }
-  const invitation = await call('POST', routes.invitations(), options);
+/** @type {(fields: Record<string, string>) => Promise<void>} */
+async function invite({ role, seconds, address, reusable, ephemeral }) {
+  const invitation = await call('POST', routes.invitations(), {
+    expires_s: Number(seconds), reusable: Boolean(reusable), ephemeral: Boolean(ephemeral), ...addressesOf(address),
+    consumer: role !== 'member', replace: role === 'replace',
+  });
   ask({ title: 'Add a node', isWide: true, body: html`<${Waiting} invitation=${invitation} />` });
 }
 
-export const chooseInvitation = () => ask({
-  title: 'Add a node', confirm: 'Create invitation',
-  body: html`
-    <${Field} label="Valid for" name="seconds"
-      options=${[['3600', '1 hour'], ['86400', '1 day'], ['604800', '7 days'], ['31536000', '1 year']]} />
-    <${Field} label="Address of this node (optional)" name="address" placeholder="IP or IP:PORT"
-      hint="Needed if the new node reaches this node through NAT." />
-    <${Check} name="reusable">Admit any number of nodes</${Check}>
-    <${Check} name="ephemeral">Ephemeral: remove the nodes when they stay offline</${Check}>
-    <${Check} name="consumer">Consumer: the nodes cannot change the cluster</${Check}>
-    <${Check} name="replace">Replace: each node is a consumer, and replaces an offline one of the same name</${Check}>`,
-  run: ({ seconds, address, reusable, ephemeral, consumer, replace }) => addNode({
-    expires_s: Number(seconds), reusable: Boolean(reusable), ephemeral: Boolean(ephemeral), ...addressesOf(address),
-    consumer: Boolean(consumer || replace), replace: Boolean(replace),
-  }),
-});
+/** No invitation exists until the user has chosen what it admits. */
+export function addNode() {
+  ask(node.value?.cluster.state === 'secret' ? {
+    title: 'Add a node', body: html`<p>This cluster has no invitations. To add a node, start
+      it with the same value of the setting <code>cluster.secret</code>. To use invitations, keep the setting,
+      and run <code>firn cluster new</code> on one node.</p>`,
+  } : {
+    title: 'Add a node', confirm: 'Create invitation', run: invite,
+    body: html`
+      <${Field} label="Role" name="role" options=${[['member', 'Full member'], ['consumer', 'Consumer'],
+        ['replace', 'Consumer that replaces an offline namesake']]}
+        hint="A full member keeps replicas, and can change the cluster. A consumer only reads." />
+      <details><summary>Other options</summary><div class="details">
+        <${Field} label="Valid for" name="seconds"
+          options=${[['3600', '1 hour'], ['86400', '1 day'], ['604800', '7 days'], ['31536000', '1 year']]} />
+        <${Field} label="Address of this node (optional)" name="address" placeholder="IP or IP:PORT"
+          hint="Needed if the new node reaches this node through NAT." />
+        <${Check} name="reusable">Admit any number of nodes</${Check}>
+        <${Check} name="ephemeral">Ephemeral: remove the nodes when they stay offline</${Check}>
+      </div></details>`,
+  });
+}
 
 // ---- create and join --------------------------------------------------------
 
@@ -116,7 +118,7 @@ const createCluster = () => ask({
     await call('POST', routes.ownCluster(), name.trim() ? { name: name.trim() } : {});
     await reloadCluster();
     say('The cluster was created', await openWarning());
-    await addNode().catch((error) => complain(error, 'Creating the invitation'));
+    addNode();
   },
 });
 

@@ -7,7 +7,7 @@ import { fullness } from '../../lib/graph.js';
 import { advice } from '../../lib/health.js';
 import { statusTones } from '../../lib/node_status.js';
 import { now } from '../../state/node.js';
-import { states } from '../../state/node_rows.js';
+import { pendingRemovals, states } from '../../state/node_rows.js';
 import { route } from '../../state/page.js';
 import { isCut } from '../../state/peers.js';
 import { nodesHref, selectNode, shown, subject, titleOf } from '../../state/subject.js';
@@ -34,7 +34,8 @@ export function NodeState({ row }) {
   const [word, tone] = states[row.state] ?? [row.state, ''];
   return html`<span class="node-state"><${Badge} tone=${tone}>${word}</${Badge}>
     ${row.state === 'offline' && row.isMember && html`<${LastSeen} row=${row} />`}
-    ${row.state === 'draining' && row.drain && html`<span class="muted">${leftToCopy(row.drain)} left</span>`}</span>`;
+    ${row.state === 'draining' && row.drain && html`<span class="muted">${leftToCopy(row.drain)} left</span>`}
+    ${pendingRemovals.value[row.id] && html`<${Badge} tone="warn">Removal pending</${Badge}>`}</span>`;
 }
 
 /** @param {RowProps} props */
