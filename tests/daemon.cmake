@@ -34,7 +34,7 @@ pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays|read_
 ^blobs/(hostile|interop|page_cache|swarm)$|^network/(iroh_relay|limits|networks|threads|transfers)$|\
 ^status/(events|logs|stalled_disk)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
 # These match too, but take long under TSan, and only repeat the handovers of their neighbours.
-set(repeating_threads "^configs/(faults|health|stages)$|^http/(conventions|generated_client|real_clients)$")
+set(repeating_threads "^configs/(faults|health|stages)$|^http/(conventions|fleet|generated_client|real_clients)$")
 # Under TSan, every test uses transport threads. Under ASan, these do; CI also runs them without.
 set(asan_with_threads blobs/interop images/nbd)
 # Nodes have the threads of a host with eight cores, but in these tests those of one with two.
@@ -60,7 +60,8 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   network/transfers_queue network/wan programs/examples status/diag status/prometheus status/warnings
   cli/one_address cluster/clones cluster/replacement cluster/restore images/safeguards
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
-  configs/stages images/host_reports status/stalled_disk cli/watch http/streams network/flows)
+  configs/stages images/host_reports status/stalled_disk cli/watch http/streams network/flows
+  http/fleet)
 # These begin first, or they would run alone at the end.
 set(longest blobs/crash browser/tour images/vm network/mesh network/relay released_cluster
   released_early_cluster released_rollouts)

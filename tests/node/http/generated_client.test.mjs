@@ -2,12 +2,11 @@
 // TypeScript clients pass a strict type check and run tutorial.mts and release.mts.
 
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync, symlinkSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
+import { fileURLToPath } from 'node:url';
 
 import { parseDocument, visit } from 'yaml';
 
@@ -17,27 +16,11 @@ import { Deployment } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { lacking } from '../lib/installed.mjs';
 import { openapi } from '../lib/operations.mjs';
-import { tempDir } from '../lib/scope.mjs';
 import { clusterId, newPublisher } from '../lib/signing.mjs';
+import { project } from '../lib/typescript.mjs';
 import { until } from '../lib/wait.mjs';
 
 const local = (path) => fileURLToPath(new URL(path, import.meta.url));
-
-/** A folder with the file `source`, and a function that runs a program of an npm package there. */
-function project(t, source) {
-  const dir = tempDir(t);
-  symlinkSync(local('../node_modules'), join(dir, 'node_modules'));
-  copyFileSync(local(source), join(dir, source));
-  const run = (program, ...args) =>
-    promisify(execFile)(process.execPath, [join('node_modules/.bin', program), ...args], { cwd: dir })
-      .catch((error) => assert.fail(`${program} failed:\n${error.stdout}${error.stderr}`));
-  const compile = async () => {
-    await run('tsc', '--strict', '--skipDefaultLibCheck', '--module', 'nodenext', '--target', 'es2022',
-      '--typeRoots', 'none', source);
-    return import(pathToFileURL(join(dir, source.replace('.mts', '.mjs'))));
-  };
-  return { dir, run, compile };
-}
 
 test('openapi.yaml equals /openapi.json also in YAML 1.1, which PyYAML implements', async (t) => {
   const document = parseDocument(readFileSync(local('../../../openapi/openapi.yaml'), 'utf8'),
@@ -72,7 +55,7 @@ test('a generated TypeScript client runs the tutorial', async (t) => {
   const started = await Promise.all(names.map((name) =>
     startNode(t, { discovery: ['exchange'], name })));
 
-  const { run, compile } = project(t, 'tutorial.mts');
+  const { run, compile } = project(t, local('tutorial.mts'));
   // The same options as in docs/reference/rest.md.
   await run('openapi-typescript', started[0].url('/openapi.json'), '--default-non-nullable=false',
     '-o', 'firn.d.ts');
@@ -94,7 +77,7 @@ test('a client from hey-api uploads bytes and does a release',
     { consumers: ['hazel'], args: [`--trust.publishers=${publisher.entry('image:*')}`] });
   const cluster = await clusterId(admin);
 
-  const { dir, compile } = project(t, 'release.mts');
+  const { dir, compile } = project(t, local('release.mts'));
   // Generating only the operations in use saves most of the time.
   const source = readFileSync(local('release.mts'), 'utf8');
   const input = openapi();

@@ -28,7 +28,8 @@ const NOT_RUN_IN_HELP = {
   'fish:  firn completion': 'the same',
 };
 
-const TOURS = ['README.md', 'docs/rest.md'];
+// tour.test.mjs and http/fleet.test.mjs run these pages.
+const TOURS = ['README.md', 'docs/rest.md', 'docs/fleet.md'];
 
 // The only programs that a command finds, beside firn. None of them installs or manages anything.
 const PROGRAMS = ['b3sum', 'base64', 'basenc', 'bash', 'cat', 'curl', 'date', 'dot', 'env', 'grep', 'gzip', 'head',

@@ -1,86 +1,45 @@
 // The tours of README.md and docs/rest.md work as printed: in one shell, with their ports, and beside a
 // node with the default settings, as `scripts/run` starts it.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 import { lacking } from '../lib/installed.mjs';
-import { commandsOfPage, findUnprinted } from '../lib/manual.mjs';
+import { commandsOfPage } from '../lib/manual.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { STEP_MS, within } from '../lib/wait.mjs';
+import { Shell } from '../lib/shell.mjs';
 
 const ISOLATED = fileURLToPath(new URL('../isolated', import.meta.url));
-const END = 'the command has ended with ';
 // These read what another node has sent, which can take longer on a busy machine.
 const REPEATABLE = /^sleep |\/topology/;
 
-/** A shell in a built clone, on a network of its own, with the first node running. */
-class Shell {
-  /**
-   * @param {import('node:test').TestContext} t
-   * @param {[string, string[]]} command starts bash in a network namespace
-   * @param {Record<string, string>} env
-   */
-  static async start(t, command = [ISOLATED, ['bash', '--norc']], env = {}) {
-    const dir = tempDir(t);
-    mkdirSync(join(dir, 'build/run'), { recursive: true });
-    for (const name of ['firnd', 'firn'])
-      symlinkSync(resolve(process.env[name.toUpperCase()]), join(dir, 'build/run', name));
-    const sanitizers = Object.entries(process.env).filter(([name]) => name.endsWith('SAN_OPTIONS'));
-    const bash = spawn(...command, {
-      cwd: dir, detached: true, stdio: ['pipe', 'pipe', 'inherit'],
-      env: { ...Object.fromEntries(sanitizers), PATH: `${process.env.PATH}:/usr/sbin`, HOME: dir, TMPDIR: dir,
-        FIRN_DATA_DIR: join(dir, 'first'), DBUS_SYSTEM_BUS_ADDRESS: `unix:path=${dir}/no-bus`, ...env },
-    });
-    t.after(() => process.kill(-bash.pid, 'SIGKILL'));
-    const shell = Object.assign(new Shell(),
-      { input: bash.stdin, lines: createInterface(bash.stdout)[Symbol.asyncIterator]() });
-    // The trap ends the nodes if this process is killed.
-    await shell.expect("exec 2>&1; set -o pipefail; trap 'kill 0' EXIT; build/run/firnd 2>first.log &");
-    await shell.expect('sleep 0.2; curl -fsS http://127.0.0.1:8420/readyz');
-    return shell;
-  }
+/**
+ * A shell in a built clone, on a network of its own, with the first node running.
+ * @param {import('node:test').TestContext} t
+ * @param {[string, string[]]} command starts bash in a network namespace
+ * @param {Record<string, string>} env
+ */
+async function startShell(t, command = [ISOLATED, ['bash', '--norc']], env = {}) {
+  const cwd = tempDir(t);
+  mkdirSync(join(cwd, 'build/run'), { recursive: true });
+  for (const name of ['firnd', 'firn'])
+    symlinkSync(resolve(process.env[name.toUpperCase()]), join(cwd, 'build/run', name));
+  const shell = new Shell(t, command, { cwd, repeatable: REPEATABLE,
+    env: { FIRN_DATA_DIR: join(cwd, 'first'), DBUS_SYSTEM_BUS_ADDRESS: `unix:path=${cwd}/no-bus`, ...env } });
+  await shell.expect('build/run/firnd 2>first.log &');
+  await shell.expect('sleep 0.2; curl -fsS http://127.0.0.1:8420/readyz');
+  return shell;
+}
 
-  /** @param {string} text */
-  async #run(text) {
-    this.input.write(`{ ${text}\n} </dev/null; printf '\\n${END}%s\\n' $?\n`);
-    let output = '';
-    for (;;) {
-      const { value, done } = await this.lines.next();
-      assert.ok(!done, `the shell has ended: ${text}\n${output}`);
-      if (value.startsWith(END)) return { status: Number(value.slice(END.length)), output };
-      output += `${value}\n`;
-    }
-  }
-
-  /**
-   * Run a command, which must succeed and print the lines `shown`. Returns its output.
-   * @param {string} text
-   * @param {string[]} shown
-   */
-  async expect(text, shown = []) {
-    const deadline = performance.now() + STEP_MS;
-    for (;;) {
-      const { status, output } = await within(STEP_MS, text, this.#run(text));
-      if (process.env.SHOW) console.log(`$ ${text}\n${output.slice(0, 2000)}`);
-      if (status === 0 && findUnprinted(shown, output) === undefined) return output;
-      assert.ok(REPEATABLE.test(text) && performance.now() < deadline,
-        `${text}\nmust print\n${shown.join('\n')}\nbut exited with ${status} after\n${output.slice(-2000)}`);
-    }
-  }
-
-  /** @param {string} markdown */
-  async follow(markdown) {
-    const commands = commandsOfPage(markdown);
-    assert.ok(commands.some(({ text }) => text.startsWith('firnd ')), 'the tour starts a node');
-    for (const { text, shown } of commands) await this.expect(text, shown);
-  }
+/** @param {Shell} shell @param {string} markdown */
+async function follow(shell, markdown) {
+  const commands = commandsOfPage(markdown);
+  assert.ok(commands.some(({ text }) => text.startsWith('firnd ')), 'the tour starts a node');
+  for (const { text, shown } of commands) await shell.expect(text, shown);
 }
 
 const read = (page) => readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8');
@@ -91,26 +50,26 @@ const skip = Object.keys(networkInterfaces()).join() !== 'lo' && 'needs the netw
 
 describe('the tour', { concurrency: true, skip: skip || lacking('jq') }, () => {
   test('of README.md works without avahi-daemon, and without a network', async (t) => {
-    await (await Shell.start(t)).follow(README);
+    await follow(await startShell(t), README);
   });
 
   test('of README.md works with Avahi as the only discovery', { skip: netnsMissing({ avahi: true }) }, async (t) => {
     const [ns] = await Netns.pair(t);
     await ns.startBus();
     await ns.startAvahi();
-    const shell = await Shell.start(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' });
-    await shell.follow(README);
+    const shell = await startShell(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' });
+    await follow(shell, README);
   });
 
   test('of docs/rest.md works', async (t) => {
-    await (await Shell.start(t)).follow(ONE_MACHINE);
+    await follow(await startShell(t), ONE_MACHINE);
   });
 
   for (const isRemote of [false, true]) {
     test(`of docs/rest.md continues on a second machine, which discovers no peer, ${isRemote ? 'with' : 'without'} remote access`, { skip: netnsMissing() }, async (t) => {
       const hosts = await Netns.pair(t);
       const [first, second] = await Promise.all(hosts.map((ns) =>
-        Shell.start(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' })));
+        startShell(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' })));
       const local = 'http://127.0.0.1:8420/api/v1';
       const { hash } = JSON.parse(await first.expect(`PATH=$PWD/build/run:$PATH; echo figures | curl -fsS -T - ${local}/files/report.bin`));
 

@@ -18,7 +18,7 @@ export class Rollouts {
     'images rollout --remove': [0.5, (draw) => this.#change(draw, '--remove', { role: null, paused: null, background: null })],
     'images rollout --wait': [2, (draw) => this.#wait(draw)],
   };
-  /** Registers for each image: `role` is "hv", "all", or null without a rollout; the others are true or null. */
+  /** Registers for each image: `role` is "hv", "all", "on:NAME,NAME", or null without a rollout; the others are true or null. */
   #rules;
 
   constructor(cluster, images, labels) {
@@ -38,11 +38,14 @@ export class Rollouts {
 
   async #create(draw) {
     const { cluster } = this;
-    const [node, name, role] = [cluster.pick(draw, cluster.members), draw.pick(this.images.names), draw.pick(['all', 'all', 'hv'])];
+    const [node, name, role] = [cluster.pick(draw, cluster.members), draw.pick(this.images.names), draw.pick(['all', 'all', 'hv', 'on'])];
     if (!node) return false;
+    const names = role === 'on' ? [...new Set([node, draw.pick(cluster.nodes)].map((it) => it.name))] : [];
+    const selector = { all: ['--all'], hv: ['--where', 'role=hv'], on: names.flatMap((it) => ['--on', it]) }[role];
+    // A member that was cut off may not know a new node yet.
     const done = await cluster.run(node,
-      ['images', 'rollout', `${name}:stable`, ...role === 'all' ? ['--all'] : ['--where', 'role=hv']]);
-    this.#rules.get(name).role.write(role, done.isOk);
+      ['images', 'rollout', `${name}:stable`, ...selector], role === 'on' && !cluster.isHealthy ? { mayFail: true } : {});
+    this.#rules.get(name).role.write(role === 'on' ? `on:${names}` : role, done.isOk);
     return true;
   }
 
@@ -61,7 +64,8 @@ export class Rollouts {
   targetsOf(name) {
     const { nodes, convergedAt } = this.cluster;
     const matches = (node) => this.#rules.get(name).role.since(convergedAt).flatMap((role) =>
-      this.labels.roleOf(node).since(convergedAt).map((own) => role === 'all' || (role !== null && role === own)));
+      this.labels.roleOf(node).since(convergedAt).map((own) => role === 'all' ||
+        (role?.startsWith('on:') ? role.slice(3).split(',').includes(node.name) : role !== null && role === own)));
     return { certain: nodes.filter((node) => matches(node).every(Boolean)),
       possible: nodes.filter((node) => matches(node).some(Boolean)) };
   }
@@ -138,7 +142,8 @@ export class Rollouts {
   async #checkRule(name, rule) {
     const found = await this.cluster.agreed(async (node) => {
       const listed = (await node.api('GET', '/rollouts')).items.find((item) => item.name === name);
-      return { role: listed ? listed.where.role ?? 'all' : null, paused: listed?.paused || null, background: listed?.background || null };
+      return { role: listed?.nodes ? `on:${listed.nodes}` : listed ? listed.where.role ?? 'all' : null,
+        paused: listed?.paused || null, background: listed?.background || null };
     });
     for (const [field, { possible }] of Object.entries(rule))
       assert.ok(possible.includes(found[field]), `${name}: ${field} is ${found[field]} instead of ${possible.map(String)}`);
