@@ -424,7 +424,7 @@ static void prepare_login(const struct daemon *d)
     struct access *access = api_access(d->api);
     struct addr a[CONFIG_MAX_ADDRS], open = {0};
     size_t len = api_bound(d->api, a, CONFIG_MAX_ADDRS);
-    char code[USERS_CODE_SIZE], text[ADDR_TEXT_SIZE];
+    char code[USERS_CODE_SIZE];
     struct errmsg em = {0};
     const char *pin = "";
     enum err e = ERR_OK;
@@ -446,12 +446,12 @@ static void prepare_login(const struct daemon *d)
     if (open.sa.sa_family == AF_UNSPEC ||
         users_require_login(access_users(access)))
         return;
-    addr_format(&open, text);
     users_make_code(access_users(access), code);
+    /* The line names no URL, because a browser cannot open a wildcard address. */
     log_secret(LOG_HTTP,
-               "no password is set: run `firn passwd`, or open "
-               "https://%s/ and use the code %s",
-               text, code);
+               "no password is set: run `firn passwd`, or open the dashboard "
+               "and enter the code %s",
+               code);
 }
 
 void daemon_announce(const struct daemon *d)

@@ -109,7 +109,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.getByText('stable → 12.5', { exact: true }).waitFor();
   });
 
-  await t.test('a YAML value is validated, and a write conflict is shown', async () => {
+  await t.test('a YAML value is validated, and the value that it replaced is shown', async () => {
     const doc = await attic.api('POST', '/docs', { json: { name: 'backup' } });
     const { ticket } = await attic.api('POST', `/docs/${doc.id}/share`, { json: { mode: 'write' } });
     await cellar.api('POST', '/docs/join', { json: { ticket, name: 'backup' } });
@@ -121,11 +121,9 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.goto(attic.url(`/#/docs/${doc.id}`));
     await page.getByRole('button', { name: 'plan.yaml' }).click();
     await page.getByText(/This is not valid YAML: line \d/).waitFor();
-    const history = page.getByRole('region', { name: 'History' });
-    await history.getByText('Conflict').waitFor();
-    await history.getByRole('button', { name: 'Show' }).last().click();
-    await page.locator('pre .code-number', { hasText: '3' }).waitFor();
-    await page.getByText(/This is not valid YAML/).waitFor({ state: 'detached' });
+    const replaced = page.locator('.replaced');
+    await replaced.locator('pre .code-number', { hasText: '3' }).waitFor();
+    assert.equal(await replaced.getByText(/This is not valid YAML/).count(), 0);
   });
 
   await t.test('the check of YAML finds repeated keys and unknown aliases, and accepts tags and several documents', async () => {

@@ -125,6 +125,16 @@ test('the page Images', { skip: missing }, async (t) => {
     await page.getByText('firn images overlay debian:12 vm.qcow2').waitFor();
   });
 
+  await t.test('an empty file is refused', async () => {
+    const other = await openPage(context, attic.url('/#/images'));
+    await other.getByRole('button', { name: 'Add image' }).click();
+    await other.getByLabel('File', { exact: true }).setInputFiles({ name: 'hollow.raw', mimeType: 'text/plain', buffer: Buffer.alloc(0) });
+    await other.getByRole('button', { name: 'Add', exact: true }).click();
+    await other.getByRole('alert').getByText(/the file is empty/i).waitFor();
+    assert.deepEqual((await attic.api('GET', '/images?name=hollow')).items, []);
+    await other.close();
+  });
+
   await t.test('the grid follows a rollout on another node', async () => {
     await press('Change placement');
     await dialog.getByLabel('Placement').selectOption('all');
@@ -344,7 +354,7 @@ test('the page Images', { skip: missing }, async (t) => {
     await page.goto(attic.url('/#/images/signed'));
     await fact('Signed by', `(${ci.id}, trusted by this node)`).waitFor();
     const runShown = async (command) => {
-      await dialog.getByText(`firn images ${command} --sign KEYFILE`, { exact: true }).waitFor();
+      await dialog.getByText(`firn images ${command} --sign KEYFILE --url ${attic.url('')}`, { exact: true }).waitFor();
       await dialog.locator('[type=submit]').waitFor({ state: 'hidden' });
       await confirm('Cancel');
       await attic.succeed(['images', ...command.split(' '), '--sign', ci.file]);

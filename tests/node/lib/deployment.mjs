@@ -117,8 +117,9 @@ export class DeployedNode extends Firnd {
     return `nbd+unix:///${name}?socket=${this.#nbdSocket}`;
   }
 
-  restart(options) {
-    return super.restart({ ...options, samePort: true, http: `${this.http},unix:${this.socket}` });
+  /** `address` replaces the node's loopback address in http.listen. */
+  restart({ address = this.http, ...options } = {}) {
+    return super.restart({ ...options, samePort: true, http: `${address},unix:${this.socket}` });
   }
 }
 

@@ -4,6 +4,7 @@ import { quote } from '../lib/curl.js';
 import { isProtected } from '../lib/images.js';
 import { call, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { firnLogin, urlOption } from '../state/curl.js';
 import { Command } from './controls.js';
 
 /** Null if the user may not read its publishers. The node then decides about a change. */
@@ -19,4 +20,6 @@ export const readIsProtected = async (kind, name) => isProtected((await readTrus
 export const SignedCommand = ({ words }) => html`
   <p class="note warn no-submit" role="status">This action needs a
     signature, and the dashboard has no key. Run this command with the path of your key:</p>
-  <${Command} text=${`firn ${words.map(quote).join(' ')} --sign KEYFILE`} />`;
+  <${Command} text=${`firn ${words.map(quote).join(' ')} --sign KEYFILE${urlOption}`} />
+  ${firnLogin() && html`<details class="cause"><summary>If the command asks for a login</summary>
+    <${Command} text=${firnLogin()} what="Login command" /></details>`}`;

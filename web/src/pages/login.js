@@ -15,8 +15,8 @@ const PasswordFields = () => html`
   <${LoginField} name="password" label="Password" autocomplete="current-password" autofocus />`;
 
 const FirstFields = () => html`
-  <p class="muted">This node has no password yet. To set the password of
-    <strong>admin</strong>, enter the code from the node’s log, or run
+  <p class="muted">This node has no password yet. To set the password of${' '}
+    <strong>admin</strong>, enter the code from the node’s log, or run${' '}
     <code>sudo firn passwd</code> on its machine.</p>
   <p class="muted">To log in without a password, run <code>sudo firn dashboard</code> there.</p>
   <${LoginField} name="code" label="Code from the log" type="text" autocomplete="off" autofocus />
@@ -60,7 +60,8 @@ export function Login() {
     setBusy(true);
     setError(null);
     try {
-      await logIn({ password: '', ...fields });
+      // A code is pasted from a terminal, often with a space or a line end.
+      await logIn({ password: '', ...fields, code: fields.code?.trim() });
     } catch (reason) {
       const problem = asProblem(reason);
       setWait(problem.code === 'too_many_failures' ? problem.waitS : 0);
