@@ -1823,13 +1823,18 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
       summary: Revoke a share
-      description: For the share of a document, the scope `docs:write` is required in addition.
+      description: |
+        For the share of a document, the scope `docs:write` is required in addition. The ETag of a share
+        is its `expires` in quotes, so `If-Match` fails if the share has been extended.
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
         - {name: id, in: path, required: true, description: "Hash of the file or folder, or id of the document.", schema: {type: string}, example: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/collections:
     get:
@@ -5459,7 +5464,9 @@ paths:
       responses:
         "200":
           description: The peer.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            ETag: {$ref: "#/components/headers/Version"}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/PeerDetail"}
@@ -5516,11 +5523,15 @@ paths:
       security: [{token: ["node:write"]}]
       tags: [peers]
       summary: Disconnect from a peer and delete it
-      description: The peer can be discovered again, or connect again. Ban it to prevent that.
+      description: The peer can be discovered again, or connect again. Ban it to prevent that. The deletion of a banned peer lifts its ban, so the ETag covers the ban.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/peers/{id}/ping:
@@ -6421,6 +6432,7 @@ paths:
               additionalProperties: false
               properties:
                 labels: {type: object, additionalProperties: {type: [string, "null"]}, description: "`null` removes a label."}
+                previous: {type: object, additionalProperties: {type: [string, "null"]}, description: "The request fails with `412` unless these labels have these values. `null` means that the label is absent."}
                 reset: {type: [boolean, "null"], description: Discard the earlier changes first.}
             example: {labels: {role: hv}}
       responses:
@@ -6441,6 +6453,7 @@ paths:
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/Problem"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}

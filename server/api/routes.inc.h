@@ -140,8 +140,8 @@ ROUTE("GET", V1 "/blobs/{hash}/entries", "listFolderEntries",
       handle_file_entries)
 ROUTE("GET", V1 "/shares", "listShares", "content cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_share_list)
-ROUTE("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
-      SCOPE_BLOBS_WRITE, handle_share_delete, .forwarded = WRITE_ALLOWED)
+ROUTE_IF("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
+         SCOPE_BLOBS_WRITE, handle_share_delete, .forwarded = WRITE_ALLOWED)
 
 ROUTE("GET", V1 "/resolve", "resolve", "what peers", BODY_NONE,
       SCOPE_BLOBS_READ, handle_resolve)
@@ -170,9 +170,9 @@ ROUTE("POST", V1 "/peers", "addPeer", "", BODY_JSON, SCOPE_NODE_WRITE,
 ROUTE("GET", V1 "/peers/{id}", "getPeer", "", BODY_NONE, SCOPE_NODE_READ,
       handle_peer_get, .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL},
       .shows_fleet = true)
-ROUTE("DELETE", V1 "/peers/{id}", "deletePeer", "", BODY_NONE, SCOPE_NODE_WRITE,
-      handle_peer_delete, .forwarded = WRITE_ALLOWED,
-      .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL})
+ROUTE_IF("DELETE", V1 "/peers/{id}", "deletePeer", "", BODY_NONE,
+         SCOPE_NODE_WRITE, handle_peer_delete, .forwarded = WRITE_ALLOWED,
+         .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL})
 ROUTE("POST", V1 "/peers/{id}/ping", "pingPeer", "", BODY_JSON_OPTIONAL,
       SCOPE_NODE_WRITE, handle_peer_ping, .forwarded = WRITE_ALLOWED,
       .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL})

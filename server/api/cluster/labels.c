@@ -23,7 +23,7 @@
 struct labels_job {
     struct http_job job;
     struct node_id id;
-    struct buf changes; /* a string */
+    struct buf changes, previous; /* strings; both are lists of changes */
     bool resets;
     struct kv_edit edit;
     /* ---- */
@@ -32,6 +32,35 @@ struct labels_job {
 
 /* ---- on the loop ----------------------------------------------------------*/
 
+/* The labels are as `previous` says if applying it changes nothing. `stored` has the leader's
+ * changes, which this node may lack. ERR_CONFLICT, ERR_NOMEM */
+static enum err check_previous(const struct labels_job *j, const char *stored)
+{
+    struct host h = hosts_get(j->job.daemon->hosts, &j->id);
+    struct buf known, current, expected;
+    enum err e;
+
+    buf_init(&known, SIZE_MAX);
+    buf_init(&current, SIZE_MAX);
+    buf_init(&expected, SIZE_MAX);
+    e = host_labels(&h, &known);
+    if (e == ERR_OK)
+        e = label_changes_apply((const char *)known.ptr, stored, false,
+                                &current);
+    if (e == ERR_OK)
+        e = label_changes_apply((const char *)current.ptr,
+                                (const char *)j->previous.ptr, false,
+                                &expected);
+    if (e == ERR_OK &&
+        !(labels_have((const char *)current.ptr, (const char *)expected.ptr) &&
+          labels_have((const char *)expected.ptr, (const char *)current.ptr)))
+        e = ERR_CONFLICT;
+    buf_clear(&known);
+    buf_clear(&current);
+    buf_clear(&expected);
+    return e;
+}
+
 static enum err merge_changes(struct kv_edit *x, struct slice old,
                               struct buf *out)
 {
@@ -39,9 +68,14 @@ static enum err merge_changes(struct kv_edit *x, struct slice old,
     char before[LABEL_CHANGES_MAX + 1] = "";
     enum err e;
 
-    if (!j->resets && old.len > 0 && label_changes_are_valid(old))
+    if (!job_is_open(&j->job))
+        return ERR_CLOSED;
+    if (old.len > 0 && label_changes_are_valid(old))
         memcpy(before, old.ptr, old.len);
-    e = label_changes_apply(before, (const char *)j->changes.ptr, true, out);
+    e = check_previous(j, before);
+    if (e == ERR_OK)
+        e = label_changes_apply(j->resets ? "" : before,
+                                (const char *)j->changes.ptr, true, out);
     if (e != ERR_OK)
         return e;
     out->len--;
@@ -105,6 +139,7 @@ static void labels_release(void *arg)
     struct labels_job *j = arg;
 
     buf_clear(&j->changes);
+    buf_clear(&j->previous);
     json_decref(j->result);
 }
 
@@ -124,6 +159,13 @@ static void labels_answered(struct call *c)
         reply_json(c, 200, json_incref(j->result));
     else if (j->job.err == ERR_NOT_FOUND)
         reply_no_member(c);
+    else if (j->job.err == ERR_CONFLICT)
+        reply_problem_with(
+            c, PROBLEM_PRECONDITION_FAILED,
+            json_pack("{s:s}", "hint",
+                      "Read the labels again, then repeat the change with "
+                      "their values in `previous`."),
+            "A label no longer has its value in `previous`.");
     else if (j->job.err == ERR_INVALID)
         reply_invalid(c, "/labels",
                       "the changed labels of a node must not exceed %d bytes",
@@ -143,22 +185,20 @@ static bool add_change(struct buf *out, const char *key, const json_t *value)
            labels_add(out, key, json_string_value(value)) == ERR_OK;
 }
 
-static void read_changes(struct json_in *in, struct labels_job *j)
+static void read_changes(struct json_in *in, const char *field, struct buf *out)
 {
-    json_t *labels = json_in_any(in, "labels"), *value;
+    json_t *labels = json_in_any(in, field), *value;
     bool is_valid = labels == NULL || json_is_object(labels);
     const char *key;
 
-    json_in_flag(in, "reset", &j->resets);
     json_object_foreach(labels, key, value)
     {
-        is_valid = is_valid && add_change(&j->changes, key, value);
+        is_valid = is_valid && add_change(out, key, value);
     }
     if (!is_valid ||
-        !label_changes_are_valid(
-            (struct slice){j->changes.ptr, j->changes.len}) ||
-        buf_add_u8(&j->changes, '\0') != ERR_OK)
-        json_in_refuse(in, "labels", LABELS_RULE);
+        !label_changes_are_valid((struct slice){out->ptr, out->len}) ||
+        buf_add_u8(out, '\0') != ERR_OK)
+        json_in_refuse(in, field, LABELS_RULE);
 }
 
 void handle_member_labels(struct call *c)
@@ -170,10 +210,13 @@ void handle_member_labels(struct call *c)
         return;
     j->job.timeout_ms = 0;
     buf_init(&j->changes, LABEL_CHANGES_MAX + 1);
+    buf_init(&j->previous, LABEL_CHANGES_MAX + 1);
     if (node_id_parse(c->args[0], &j->id, NULL) != ERR_OK) {
         reply_no_member(c);
     } else if (json_in_open(&in, c)) {
-        read_changes(&in, j);
+        json_in_flag(&in, "reset", &j->resets);
+        read_changes(&in, "labels", &j->changes);
+        read_changes(&in, "previous", &j->previous);
         if (json_in_end(&in))
             call_run_any(c, labels_answered);
     }

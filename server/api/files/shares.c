@@ -1,5 +1,6 @@
 /* GET /shares and DELETE /shares/{id}. Unlike the routes below /access, these need only the
  * permission with which a share is created. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -233,14 +234,32 @@ static bool may_revoke(struct revoke_job *r)
     return job_may(&r->job, ACL_SHARE, ACL_BLOB);
 }
 
+/* The ETag is the expiry, which changes whenever someone extends the share. */
+static bool check_expiry(struct revoke_job *r)
+{
+    const struct node_access *a = &r->job.node->access;
+    char time[CLOCK_RFC3339_SIZE], etag[ETAG_MAX];
+    uint64_t expires_ms = 0;
+
+    for (size_t i = 0; i < a->tickets_len; i++)
+        if (hash_equal(&a->tickets[i].id, &r->id))
+            expires_ms = a->tickets[i].expires_ms;
+    clock_rfc3339(expires_ms, time);
+    snprintf(etag, sizeof etag, "\"%s\"", time);
+    return job_check(&r->job, expires_ms > clock_wall_ms() ? etag : NULL);
+}
+
 /* The share is revoked even if its name cannot be read. */
 static void on_described(enum err e, void *arg)
 {
     struct revoke_job *r = arg;
 
-    job_finish(&r->job, job_is_open(&r->job) && may_revoke(r)
-                            ? node_access_revoke(r->job.node, &r->id)
-                            : ERR_ACCESS);
+    if (!job_is_open(&r->job) || !may_revoke(r))
+        job_finish(&r->job, ERR_ACCESS);
+    else if (!check_expiry(r))
+        job_finish(&r->job, ERR_MISMATCH);
+    else
+        job_finish(&r->job, node_access_revoke(r->job.node, &r->id));
 }
 
 static void revoke_run(void *arg)

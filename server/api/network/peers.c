@@ -226,6 +226,12 @@ static bool changes_ban(const struct peer_change_job *change,
     return change->change != peers_remove || (p != NULL && p->is_banned);
 }
 
+/* The ETag covers only the ban, because the node can learn everything else again. NULL without a peer. */
+static const char *peer_etag(const struct peer *p)
+{
+    return p == NULL ? NULL : p->is_banned ? "\"banned\"" : "\"allowed\"";
+}
+
 static void change_run(void *arg)
 {
     struct peer_change_job *change = arg;
@@ -236,6 +242,9 @@ static void change_run(void *arg)
     if (e == ERR_OK && changes_ban(change, &id) &&
         !job_may(&change->job, ACL_WRITE, ACL_BAN))
         e = ERR_ACCESS;
+    if (e == ERR_OK &&
+        !job_check(&change->job, peer_etag(peers_get(peers, &id))))
+        e = ERR_MISMATCH;
     if (e == ERR_OK)
         e = change->change(peers, &id);
     job_finish(&change->job, e);
@@ -480,6 +489,7 @@ static void get_answered(struct call *c)
                 "failures", json_u64(p->failures), "next_dial_in_s",
                 next_dial(get), "deeds", deeds, "quality", quality(&p->quality),
                 "samples", json_list(get->samples, get->samples_len, sample))));
+    reply_etag(c, peer_etag(p), ETAG_PARTIAL);
 }
 
 /* The peer that the path names. False: replied. */

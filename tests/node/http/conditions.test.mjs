@@ -129,6 +129,19 @@ test('a cluster', async (t) => {
     await checkDeletion(a, `/cluster/members/${b.id}/drain`);
   });
 
+  await t.test('of two members that change a label from the same value, one wins', async () => {
+    const path = `/cluster/members/${b.id}/labels`;
+    let rack = null;
+    for (let round = 0; round < 10; round++) {
+      const responses = await Promise.all([a, b].map((node, i) =>
+        send(node, 'POST', path, { labels: { rack: `${round}-${i}` }, previous: { rack, absent: null } })));
+      assert.deepEqual(responses.map((it) => it.status).sort(), [200, 412]);
+      ({ rack } = responses.find((it) => it.status === 200).json.labels);
+    }
+    await expect(412, send(a, 'POST', path, { labels: { rack: 'x' }, previous: { rack, absent: 'x' } }));
+    await expect(400, send(a, 'POST', path, { previous: { rack: 1 } }));
+  });
+
   await t.test('the hint of a failed transaction refers to its conditions', async () => {
     const txn = { conditions: [{ key: 'absent', revision: 999999 }], writes: [{ key: 'absent', value: 'x' }] };
     const { json } = await expect(412, send(a, 'POST', '/cluster/txn', txn));
@@ -185,6 +198,17 @@ test('a single node', async (t) => {
     assert.equal((await get(node, '/images?name=old')).json.items.length, 3);
     const { json } = await expect(200, send(node, 'DELETE', path, undefined, match(refused.etag)));
     assert.deepEqual(json.items.map((it) => it.deleted), [true, true, false]);
+  });
+
+  await t.test('a share that was extended is not revoked with its former expiry', async () => {
+    const { hash } = (await send(node, 'POST', '/blobs', 'shared')).json;
+    const share = async (seconds) => {
+      await expect(200, get(node, `/blobs/${hash}/ticket?expires=${seconds}`));
+      return match(`"${(await get(node, '/shares')).json.items[0].expires}"`);
+    };
+    const [former, current] = [await share(3600), await share(7200)];
+    await expect(412, send(node, 'DELETE', `/shares/${hash}`, undefined, former));
+    await expect(204, send(node, 'DELETE', `/shares/${hash}`, undefined, current));
   });
 
   await t.test('each resource has an ETag, and one of several writers wins', async () => {

@@ -167,6 +167,7 @@ export const rules = {
     applies: isConditional,
     async check(trial) {
       const read = await trial.reader();
+      assert.ok(read, 'the fixture needs `observe`');
       const before = (await read()).headers.get('etag');
       await trial.accepts();
       assert.notEqual((await read()).headers.get('etag'), before);
