@@ -309,12 +309,13 @@ test('the list of a cluster', { skip: missing }, async (t) => {
     await put(cedar, 'plan.txt', 'later');
     await press(dialog, 'Restore');
     await dialog.getByText('plan.txt has changed in the meantime').waitFor();
-    await press(dialog, 'Cancel');
+    await press(dialog, 'Leave it as it is');
     await press(drawer, 'Delete…');
     await dialog.waitFor();
     await put(birch, 'plan.txt', 'latest');
     await press(dialog, 'Delete');
-    await page.locator('.notice.error', { hasText: 'plan.txt has changed in the meantime' }).getByRole('button').click();
+    await dialog.locator('.conflict', { hasText: /Now6 B, written by birch/ }).waitFor();
+    await press(dialog, 'Leave it as it is');
     assert.equal(await read(atlas, 'plan.txt'), 'latest');
   });
 
@@ -329,8 +330,8 @@ test('the list of a cluster', { skip: missing }, async (t) => {
     await capture('here');
     await press(drawer, 'Keep under a name…');
     await press(dialog, 'Keep');
-    await dialog.getByText('This replaces the current version: 6 B, written by birch').waitFor();
-    await press(dialog, 'Replace');
+    await dialog.locator('.conflict', { hasText: '6 B, written by birch' }).waitFor();
+    await press(dialog, 'Replace it');
     await dialog.waitFor({ state: 'detached' });
     assert.equal(await read(cedar, 'plan.txt'), 'from outside');
   });

@@ -62,6 +62,8 @@ async function fake(t, routes = {}) {
         it.answer(r, { json: now });
       },
     ])),
+    ...Object.fromEntries(transfers().map(({ id }) => [
+      `GET /api/v1/transfers/${id}`, (q, r) => it.answer(r, { json: it.transfers.find((x) => x.id === id), headers: { ETag: '"1"' } })])),
     'GET /api/v1/limits': (q, r) => it.answer(r, { json: it.limits }),
     'PATCH /api/v1/limits': async (q, r) => {
       const body = await bodyOf(q);

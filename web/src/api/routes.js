@@ -65,7 +65,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string, filter: Query) => Path<FolderLevel>} blobEntries
  * @property {(isImage: boolean, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
  * @property {() => Path<{ items: Rest.User[] }>} users
- * @property {(name: string) => Path<never, Rest.ClusterAccessChange | null>} user
+ * @property {(name: string) => Path<Rest.User, Rest.ClusterAccessChange | null>} user
  * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[], urls?: string[] }>} tokens
  * @property {() => Path<Rest.Credentials>} credentials
  * @property {() => Path<never, Rest.Credentials>} credentialsRevoke

@@ -5,7 +5,7 @@ import { keyText, totalsOf } from '../lib/documents.js';
 import { ago, exact, milliseconds, numberText, shortHash, size, visible } from '../lib/format.js';
 import { shareText } from '../lib/share.js';
 import { changedMeanwhile } from '../lib/problems.js';
-import { asProblem } from '../api/client.js';
+import { asProblem, call, find } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
@@ -56,19 +56,31 @@ async function shareToWrite(doc) {
 }
 
 /** @param {Rest.Doc} doc */
-const removeDoc = (doc) => confirmLoss({
-  title: 'Remove this document from this node?',
-  confirm: 'Remove',
-  lost: html`<${AboutDoc} doc=${doc} />
-    <p>All its keys are deleted on this node. Other nodes keep their copies, and this
-      node can join again with a ticket from one of them.</p>`,
-  run: async () => {
-    confirmDiscard.value = null; // unsaved changes go with the document
-    if (route.value.id === doc.id) go('docs'); // its page has nothing left to read
-    await forgetDoc(doc);
-    say(`${docName(doc)} was removed`);
-  },
-});
+const contentText = (doc) => `${numberText(doc.entries)} ${doc.entries === 1 ? 'entry' : 'entries'}, ${exact(doc.bytes)}`;
+
+/** @param {Rest.Doc} doc */
+async function removeDoc(doc) {
+  const shown = await call('GET', routes.doc(doc.id));
+  await confirmLoss({
+    title: 'Remove this document from this node?',
+    confirm: 'Remove',
+    lost: html`<${AboutDoc} doc=${doc} />
+      <p>All its keys (${contentText(shown)}) are deleted on this node. Other nodes keep their copies, and this
+        node can join again with a ticket from one of them.</p>`,
+    async run(_, __, guard) {
+      // A document has no version that the node could compare, because each of its peers writes to it.
+      await guard({
+        what: docName(doc), shown, read: () => find(call('GET', routes.doc(doc.id)), 'doc_not_found'), describe: contentText, wanted: '',
+        write() {
+          confirmDiscard.value = null; // unsaved changes go with the document
+          if (route.value.id === doc.id) go('docs'); // its page has nothing left to read
+          return forgetDoc(doc);
+        },
+      });
+      say(`${docName(doc)} was removed`);
+    },
+  });
+}
 
 /** @type {(doc: Rest.Doc | null) => string} */
 export const whyReadOnly = (doc) => (doc?.shared && whyNotOnConsumer()) ||

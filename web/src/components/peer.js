@@ -38,34 +38,35 @@ const reconnect = (peer) =>
     say(`${peerName(peer)} is connected`);
   });
 
-/** @type {(title: string, confirm: string, body: unknown, danger?: boolean) => Promise<boolean>} */
-async function confirmed(title, confirm, body, danger = true) {
-  return (await ask({ title, confirm, danger, body })) !== null;
-}
-
 /** @param {PeerProps} props */
 const AboutPeer = ({ peer }) => html`
   <p><strong>${peerName(peer)}</strong><br /><code class="wrap">${peer.id}</code></p>`;
 
 /** @param {Rest.Peer} peer */
-async function disconnect(peer) {
-  if (!(await confirmed('Disconnect and forget this node?', 'Disconnect', html`
+const disconnect = (peer) => ask({
+  title: 'Disconnect and forget this node?', confirm: 'Disconnect', danger: true,
+  body: html`
     <${AboutPeer} peer=${peer} />
     <p>Its addresses and measurements are deleted. The node may be discovered again or
-    reconnect by itself. Ban it to prevent that.</p>`))) return;
-  await attemptPeer(`Disconnecting ${peerName(peer)}`, async () => {
-    if (route.value.id === peer.id) go('nodes'); // its drawer has nothing left to read
-    await call('DELETE', routes.peer(peer.id));
+    reconnect by itself. ${peer.banned ? 'Its ban ends.' : 'Ban it to prevent that.'}</p>`,
+  async run(_, __, guard) {
+    await guard({
+      what: peerName(peer), shown: peer, read: routes.peer(peer.id), describe: (it) => (it.banned ? 'Banned' : 'Not banned'), wanted: '',
+      write(condition) {
+        if (route.value.id === peer.id) go('nodes'); // its drawer has nothing left to read
+        return call('DELETE', routes.peer(peer.id), undefined, condition);
+      },
+    }).finally(loadPeers);
     say(`${peerName(peer)} was forgotten`);
-  });
-}
+  },
+});
 
 /** @param {Rest.Peer} peer */
 async function ban(peer) {
-  if (!(await confirmed('Ban this node?', 'Ban', html`
+  if (!await ask({ title: 'Ban this node?', confirm: 'Ban', danger: true, body: html`
     <${AboutPeer} peer=${peer} />
     <p>The node is disconnected and cannot reconnect until you unban it, even after a
-    restart.</p>`))) return;
+    restart.</p>` })) return;
   await attemptPeer(`Banning ${peerName(peer)}`, async () => {
     await call('POST', routes.peerBan(peer.id));
     say(`${peerName(peer)} is banned`);
@@ -74,11 +75,10 @@ async function ban(peer) {
 
 /** @param {Rest.Peer} peer */
 async function unban(peer) {
-  if (!(await confirmed('Unban this node?', 'Unban', html`
+  if (!await ask({ title: 'Unban this node?', confirm: 'Unban', body: html`
     <${AboutPeer} peer=${peer} />
     <p>The node may connect again, and this node reconnects to it when it is
-    discovered.</p>`, false)))
-    return;
+    discovered.</p>` })) return;
   await attemptPeer(`Unbanning ${peerName(peer)}`, async () => {
     await call('POST', routes.peerUnban(peer.id));
     say(`${peerName(peer)} is no longer banned`);

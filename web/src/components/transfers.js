@@ -97,24 +97,27 @@ const setState = (t, state, doing) => changeTransfer(t, { state }, doing);
 const moveTo = (t, position) => changeTransfer(t, { position }, 'Changing the order');
 
 /** @param {Rest.Transfer} t */
-async function limitSpeed(t) {
-  const form = await ask({
-    title: 'Limit this transfer',
-    confirm: 'Set limit',
-    body: html`
-      <p>Set the maximum speed of <strong>${titleOf(t)}</strong>. The limits of
-        the node still apply. ${speedHint}</p>
-      <${SpeedField} id="cap" name="cap" label="Speed limit"
-        value=${speedText(t.max_bps, units.value === 'bits')} />`,
-  });
-  if (!form) return;
-  const cap = parseSpeed(form.cap);
-  if (cap == null) 
-    complain({ message: `“${form.cap}” is not a speed.`, hint: speedHint }, 'Limiting the transfer');
-  else if (await changeTransfer(t, { max_bps: cap }, 'Limiting the transfer'))
+const limitSpeed = (t) => ask({
+  title: 'Limit this transfer',
+  confirm: 'Set limit',
+  body: html`
+    <p>Set the maximum speed of <strong>${titleOf(t)}</strong>. The limits of
+      the node still apply. ${speedHint}</p>
+    <${SpeedField} id="cap" name="cap" label="Speed limit"
+      value=${speedText(t.max_bps, units.value === 'bits')} />`,
+  async run(form, _, guard) {
+    const cap = parseSpeed(form.cap);
+    if (cap == null) throw new Error(`“${form.cap}” is not a speed.`);
+    await guard({
+      what: 'The limit', shown: t, read: routes.transfer(t.id), describe: (it) => (it.max_bps ? limitRate(it.max_bps) : 'No limit'),
+      async write(condition) {
+        for (const id of idsOf(t)) await patchTransfer(id, { max_bps: cap }, id === t.id ? condition : {});
+      },
+    });
     say(cap ? `${titleOf(t)}: at most ${limitRate(cap)}`
       : `${titleOf(t)}: limit removed`);
-}
+  },
+});
 
 /** @param {TransferProps} props */
 function PauseButton({ t }) {

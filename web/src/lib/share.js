@@ -9,6 +9,9 @@
 export const timeText = (time) =>
   new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 
+/** A share that lasts until it is revoked expires in the year 9999. @param {string} expires */
+export const isEndless = (expires) => expires.startsWith('9999-');
+
 /** @type {(share: Share) => string} */
 export function readersText({ readers, expires }) {
   if (readers === 'ticket')

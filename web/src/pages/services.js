@@ -26,6 +26,13 @@ async function readServices() {
   return { offers, own: own.flatMap((it) => it ?? []) };
 }
 
+/** Registers `address`, or without it unregisters the service.
+ * @type {(guard: import('../state/conflicts.js').Guard, name: string, shown: Rest.Registration | null, address?: string) => Promise<unknown>} */
+const change = (guard, name, shown, address) => edit(guard({
+  what: `The service ${name}`, shown, read: routes.service(name), describe: (it) => it.address, wanted: address ? undefined : '',
+  write: (condition) => call(address ? 'PUT' : 'DELETE', routes.service(name), address && { address }, condition),
+}));
+
 const register = () => ask({
   title: 'Register a service', confirm: 'Register',
   body: html`
@@ -35,20 +42,18 @@ const register = () => ask({
       hint="An HTTP server on this node’s machine: a loopback address, or unix:/PATH for a socket." />
     <p class="muted">Every full member can then send requests to this address.${
       isConsumer.value && ' This node is a consumer, so a call must name it.'}</p>`,
-  async run({ name, address }) {
-    await edit(call('PUT', routes.service(name), { address }, { 'If-None-Match': '*' })).catch((error) => {
-      throw error.code === 'precondition_failed' ? new Error(`This node already has a service named ${name}.`) : error;
-    });
+  async run({ name, address }, _, guard) {
+    await change(guard, name, null, address);
     say(`The service ${name} was registered`);
   },
 });
 
 /** @param {Rest.Registration} service */
-const unregister = ({ name, ttl_s: ttl }) => confirmLoss({
-  title: `Unregister the service ${name}?`, confirm: 'Unregister',
-  lost: `This node no longer accepts calls to ${name}. The program keeps running${
-    ttl ? ', and registers the service again when it renews its lease' : ''}.`,
-  run: () => edit(call('DELETE', routes.service(name))),
+const unregister = (service) => confirmLoss({
+  title: `Unregister the service ${service.name}?`, confirm: 'Unregister',
+  lost: `This node no longer accepts calls to ${service.name}. The program keeps running${
+    service.ttl_s ? ', and registers the service again when it renews its lease' : ''}.`,
+  run: (_, __, guard) => change(guard, service.name, service),
 });
 
 /** @param {Rest.Registration} service */

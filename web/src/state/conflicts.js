@@ -56,7 +56,7 @@ export function newGuard() {
       }
       try {
         const result = await write(json ? { 'If-Match': version } : { 'If-None-Match': '*' }, json);
-        accepted.set(what, wanted ?? was);
+        if (wanted) accepted.set(what, wanted); // the user may save again
         return result;
       } catch (error) {
         if (asProblem(error).code !== 'precondition_failed' || attempt === 2) throw error;

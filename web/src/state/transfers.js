@@ -168,9 +168,9 @@ export const inState = (states) =>
 const polledTransfers = poll(loadTransfers, 5000);
 export const watchTransfers = polledTransfers.watch;
 
-/** @type {(id: string, patch: Rest.TransferPatch) => Promise<void>} */
-export async function patchTransfer(id, patch) {
-  transferChanged(await call('PATCH', routes.transfer(id), patch));
+/** @type {(id: string, patch: Rest.TransferPatch, condition?: Record<string, string>) => Promise<void>} */
+export async function patchTransfer(id, patch, condition) {
+  transferChanged(await call('PATCH', routes.transfer(id), patch, condition));
   polledTransfers.changed();
 }
 

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { numberText, size } from '../../lib/format.js';
 import { titleOf } from '../../lib/names.js';
+import { isEndless } from '../../lib/share.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { edit } from '../../state/lists.js';
@@ -14,8 +15,6 @@ import { ask, Button, Field, Icon, withText } from '../controls.js';
 import { revokeShare } from '../files/file_share.js';
 import { Choices, nodeName, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
-
-const NEVER = '9999-'; // the year of a share that lasts until it is revoked
 /** @import { Columns } from '../lists.js' */
 
 // ---- the rule ---------------------------------------------------------------
@@ -46,9 +45,12 @@ function RuleFields({ peers }) {
 const changeRule = (peers) => ask({
   title: 'Change who may read', confirm: 'Save',
   body: html`<${RuleFields} peers=${peers} /><p>Nodes that lose access are disconnected from their downloads.</p>`,
-  async run({ rule, more }, form) {
-    await edit(call('PUT', routes.access(), {
-      peers: rule === 'list' ? [...form.getAll('node'), ...more.match(/[^\s,]+/g) ?? []] : rule || null,
+  async run({ rule, more }, form, guard) {
+    await edit(guard({
+      what: 'The access rule', shown: { peers }, read: routes.access(), describe: readersOf,
+      write: (condition) => call('PUT', routes.access(), {
+        peers: rule === 'list' ? [...form.getAll('node'), ...more.match(/[^\s,]+/g) ?? []] : rule || null,
+      }, condition),
     }));
     say('The access rule was changed');
   },
@@ -60,7 +62,7 @@ async function readRule() {
   return { peers, state };
 }
 
-/** @type {(rule: Awaited<ReturnType<typeof readRule>>) => string} */
+/** @type {(rule: { peers: Rest.AccessPeers, state?: string }) => string} */
 function readersOf({ peers, state }) {
   if (Array.isArray(peers)) return peers.length ? `Only ${peers.map(nodeName).join(', ')}` : 'No other node';
   if (peers === 'anyone') return 'Any node that knows a hash';
@@ -95,7 +97,7 @@ const columns = [
   { title: 'Size', cell: (it) => (it.size == null ? '–' : size(it.size)) },
   { title: 'Downloads', cell: (it) => (it.downloads == null ? '–' : numberText(it.downloads)) },
   { title: 'Created', className: 'extra', cell: (it) => html`<${When} time=${it.created} />` },
-  { title: 'Expires', cell: (it) => html`<${When} time=${it.expires.startsWith(NEVER) ? null : it.expires} />` },
+  { title: 'Expires', cell: (it) => html`<${When} time=${isEndless(it.expires) ? null : it.expires} />` },
   { cell: (it) => html`
     <${Button} kind="small" scope="blobs:write" why=${it.kind === 'document' && whyNot('docs:write')}
       aria-label=${`Revoke ${titleOfShare(it)}`} onClick=${() => revokeShare(it.id, titleOfShare(it))}>Revoke<//>` },

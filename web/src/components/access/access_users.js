@@ -14,6 +14,7 @@ import { ask, Badge, Button, Command, confirmLoss, Field, Menu, withText } from 
 import { When } from '../lists.js';
 import { Check } from '../nodes/nodes_join.js';
 import { Card, Empty, Pending, Table } from '../page.js';
+/** @import { Guard } from '../../state/conflicts.js' */
 /** @import { Columns } from '../lists.js' */
 
 export const roles = [['viewer', 'Viewer: can read'], ['operator', 'Operator: can read and write'],
@@ -48,7 +49,7 @@ export const ClusterField = () => session.value?.cluster_login === 'accepted' &&
 /** @type {(it: { cluster?: boolean }) => unknown} */
 export const clusterBadge = (it) => it.cluster && html`<${Badge}>cluster<//>`;
 
-/** Report a change, and the nodes that lack it. @type {(done: string, result: Rest.ClusterAccessChange | null) => void} */
+/** Report a change, and the nodes that lack it. @type {(done: string, result?: Rest.ClusterAccessChange | null) => void} */
 function sayChanged(done, result) {
   const names = result?.cluster?.nodes.filter((it) => !it.current).map((it) => visible(it.name));
   say(names?.length ? `${done}, but not yet on ${names.join(', ')}` : done);
@@ -57,9 +58,16 @@ function sayChanged(done, result) {
 /** @type {(name: string) => boolean} */
 const isMe = (name) => session.value?.kind === 'session' && session.value.name === name;
 
-/** @type {(method: string, name: string, done: string, fields?: Rest.UserPut) => Promise<void>} */
-async function change(method, name, done, fields) {
-  const result = await edit(call(method, routes.user(name), fields));
+/** The time also reveals a new password. @param {Rest.User} user */
+const userText = ({ role, rules = [], changed }) => `${[role, ...rules].join(', ')}\nChanged at ${changed}`;
+
+/** Without `fields`, the user is removed.
+ * @type {(guard: Guard, name: string, shown: Rest.User | null, done: string, fields?: Rest.UserPut) => Promise<void>} */
+async function change(guard, name, shown, done, fields) {
+  const result = await edit(guard({
+    what: `The user ${name}`, shown, read: routes.user(name), describe: userText, wanted: fields ? undefined : '',
+    write: (condition) => call(fields ? 'PUT' : 'DELETE', routes.user(name), fields, condition),
+  }));
   if (isMe(name)) location.reload(); // the change has ended this login
   else sayChanged(done, result);
 }
@@ -80,12 +88,12 @@ const addUser = (users) => ask({
     <${RoleFields} role=${users.length ? 'viewer' : 'admin'} withRules=${users.length ? 'limited' : 'admin'} />
     <${PasswordField} />
     <${ClusterField} />`,
-  run({ name, cluster, ...fields }) {
+  run({ name, cluster, ...fields }, _, guard) {
     if (!/^(?!\.+$)[a-z0-9._-]+$/.test(name))
       throw new Error('The name may contain only lowercase letters, digits, dots, hyphens and underscores.');
-    // The same request would replace the password of an existing user.
+    // The menu of a listed user protects the only admin, so this dialog must not replace that user.
     if (users.some((user) => user.name === name)) throw new Error(`The user ${name} already exists.`);
-    return change('PUT', name, `${name} was added`,
+    return change(guard, name, null, `${name} was added`,
       { ...fields, rules: splitRules(fields.rules), cluster: cluster ? true : undefined });
   },
 });
@@ -122,26 +130,27 @@ async function revokeCreated(name) {
 }
 
 /** @type {(user: Rest.User, users: Rest.User[], why: string) => unknown} */
-function menuOf({ name, role, rules, cluster }, users, why) {
+function menuOf(user, users, why) {
+  const { name, role, rules, cluster } = user;
   const whyLast = why || (role === 'admin' && users.filter((it) => it.role === role).length === 1
     ? 'This is the only admin. Add another admin first.' : '');
   return html`<${Menu} label=${`More for ${name}`} items=${[
     { label: 'Change role…', why: whyLast, run: () => ask({
       title: `Change the role of ${name}`, confirm: 'Change role',
       body: html`<${RoleFields} role=${role} rules=${rules} /><p>${loginsEnd(name)}</p>`,
-      run: (fields) => change('PUT', name, `${name} now has the role ${fields.role}`,
+      run: (fields, _, guard) => change(guard, name, user, `${name} now has the role ${fields.role}`,
         { ...fields, rules: splitRules(fields.rules), cluster }),
     }) },
     { label: 'Set password…', why, run: () => ask({
       title: `Set the password of ${name}`, confirm: 'Set password',
       body: html`<${PasswordField} /><p>${loginsEnd(name)}</p>`,
-      run: (fields) => change('PUT', name, `${name} has a new password`, { ...fields, cluster }),
+      run: (fields, _, guard) => change(guard, name, user, `${name} has a new password`, { ...fields, cluster }),
     }) },
     { label: 'Remove…', danger: true, why: whyLast, run: () => confirmLoss({
       title: `Remove ${name}?`, confirm: 'Remove user',
       lost: html`<p>${name} can no longer log in. ${loginsEnd(name)}</p><${Created} name=${name} />`,
-      async run({ revoke }) {
-        await change('DELETE', name, `${name} was removed`);
+      async run({ revoke }, _, guard) {
+        await change(guard, name, user, `${name} was removed`);
         if (revoke) await revokeCreated(name).catch((error) => complain(error, `Revoking the tokens of ${name}`));
       },
     }) },

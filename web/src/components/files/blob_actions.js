@@ -50,6 +50,12 @@ async function verifyFile(file) {
     });
 }
 
+/** @param {{ hash: string }} it */
+const contentText = (it) => `Content ${it.hash.slice(0, 10)}`;
+
+/** A tag as the item of a guard. @param {string} name @param {{ hash: string } | null} shown */
+const tagItem = (name, shown) => ({ what: `The tag ${name}`, shown, read: routes.tag(name), describe: contentText });
+
 /**
  * With several files, each tag is the entered name followed by the file name.
  * @param {Rest.File[]} files
@@ -59,19 +65,22 @@ function tagFiles(files) {
   return ask({
     title: `Tag ${isOne ? titleOf(files[0]) : count(files.length, 'file')}`, confirm: 'Set tag',
     body: html`
-      <p>A tag is a name that protects the file from deletion. ${isOne
-        ? 'An existing tag is moved to this file.' : 'Each file is tagged as NAME/FILENAME.'}</p>
+      <p>A tag is a name that protects the file from deletion. ${!isOne && 'Each file is tagged as NAME/FILENAME.'}</p>
       <${Field} label="Name" name="name" required maxlength="200" />`,
-    run: ({ name }) => edit(changeEach(files, 'tagged', (file) =>
-      call('PUT', routes.tag(isOne ? name : `${name}/${plainName(file)}`), { hash: file.hash, format: file.format }))),
+    run: ({ name }, _, guard) => edit(changeEach(files, 'tagged', (file) => {
+      const tag = tagItem(isOne ? name : `${name}/${plainName(file)}`, null);
+      return guard({ ...tag, wanted: contentText(file),
+        write: (condition) => call('PUT', tag.read, { hash: file.hash, format: file.format }, condition) });
+    })),
   });
 }
 
-/** @param {string} name */
-export const removeTag = (name) => ask({
+/** @param {string} name @param {Rest.File} file */
+export const removeTag = (name, file) => ask({
   title: 'Remove this tag?', confirm: 'Remove tag',
   body: html`<p><span class="tag">${visible(name)}</span> is removed; the file stays.</p>`,
-  run: () => edit(call('DELETE', routes.tag(name))),
+  run: (_, __, guard) => edit(guard({ ...tagItem(name, file), wanted: '',
+    write: (condition) => call('DELETE', routes.tag(name), undefined, condition) })),
 });
 
 /** Reloads the files, because a selection may be stale, and drops deleted ones. @param {Rest.File[]} chosen */
@@ -137,6 +146,11 @@ async function runDeletion({ file, names, listed, keepsContent }) {
   }
 }
 
+/** Everything that the deletion affects. @param {Deletion} deletion */
+const deletionText = ({ file, names, listed, needs }) => [
+  ...new Set([...names, ...listed.map((it) => it.name)].map((name) => `Name: ${name}`)), ...userTags(file).map((tag) => `Tag: ${tag}`),
+  ...new Set(needs.map(({ kind, name }) => `Hold: ${kind} ${name ?? ''}`))].sort().join('\n') || 'No name or tag';
+
 /** @param {Deletion} deletion */
 function describeNeeds({ file, names, needs, keepsContent }) {
   const users = needs.slice(0, 3).map(({ kind, name }) => visible(`${kind} ${name ?? ''}`.trim())).join(', ');
@@ -157,7 +171,7 @@ async function deleteFiles(chosen) {
   const listed = deletions.flatMap((it) => it.listed).map((it) => it.name);
   const otherNames = deletions.flatMap(({ file, names }) => names.filter((name) => names.length > 1 && name !== file.name && !listed.some((it) => baseName(it) === name)));
   const freed = deletions.filter((it) => !it.keepsContent).map((it) => it.file);
-  const answer = await confirmLoss({
+  await confirmLoss({
     title: `Delete ${what}?`, confirm: 'Delete',
     lost: html`
       <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
@@ -178,15 +192,21 @@ async function deleteFiles(chosen) {
         ${freed.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
       ${tags.length > 0 && html`<p>These tags are also removed:
         ${tags.map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
+    async run(_, __, guard) {
+      // The node removes files, names, tags and content in separate steps, so it has no single state to compare.
+      await changeEach(deletions, 'deleted', (shown) => guard({
+        what: `${titleOf(shown.file)} (${shown.file.hash.slice(0, 10)})`, shown, describe: deletionText, wanted: '',
+        read: async () => (await Promise.all((await readAgain([shown.file])).map(planDeletion)))[0],
+        async write(___, current) {
+          // Leave the file's address first, so that the page does not request the deleted file.
+          if (shown.file.hash === idOn('files')) go('files', 'here');
+          await edit(runDeletion(current ?? shown));
+          chooseBlobs([shown.file], false);
+        },
+      }), ({ file }) => titleOf(file));
+      say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted${otherNames.length ? `, with ${count(otherNames.length, 'identical file')}` : ''}`);
+    },
   });
-  if (!answer) return;
-  // Leave the file's address first, so that the page does not request the deleted file.
-  if (files.some((file) => file.hash === idOn('files'))) go('files', 'here');
-  await changeEach(deletions, 'deleted', async (deletion) => {
-    await edit(runDeletion(deletion));
-    chooseBlobs([deletion.file], false);
-  }, ({ file }) => titleOf(file));
-  say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted${otherNames.length ? `, with ${count(otherNames.length, 'identical file')}` : ''}`);
 }
 
 /**

@@ -57,7 +57,7 @@ const Tags = ({ file }) => html`
         <span class="tag" key=${name}><span class="tag-text" title=${visible(name)}>${visible(name)}</span>
           ${!whyNot('blobs:write') && html`
             <button type="button" class="tag-remove" aria-label=${`Remove tag ${visible(name)}`}
-              title="Remove this tag" onClick=${() => removeTag(name)}><${Icon} name="close" /></button>`}
+              title="Remove this tag" onClick=${() => removeTag(name, file)}><${Icon} name="close" /></button>`}
         </span>`)}
       <${ActionButton} of=${blobActions([file]).tag} label="Add a tag…" />
     </span>

@@ -1,10 +1,10 @@
 // Actions on the cluster's files. Each change is conditional on the version that its dialog showed.
 import { html } from 'htm/preact';
 import { baseName, bytesOf, labelOf, nameBytes, typedName } from '../../lib/file_names.js';
-import { visible } from '../../lib/format.js';
+import { size, visible } from '../../lib/format.js';
 import { ownName, titleOf } from '../../lib/names.js';
 import { reasonOf } from '../../lib/failures.js';
-import { call, find } from '../../api/client.js';
+import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { findBlob } from '../../state/blobs.js';
 import { deleteFile, findFile, listHref, ownList, place, putFile, readFiles } from '../../state/files.js';
@@ -15,9 +15,10 @@ import { say } from '../../state/page.js';
 import { isOver, transferChanged } from '../../state/transfers.js';
 import { ask, confirmLoss, Field } from '../controls.js';
 import { download, downloadEach } from './file_download.js';
-import { action, titleOfAll, Version } from './file_parts.js';
+import { action, titleOfAll, Version, writerOf } from './file_parts.js';
 import { sendFiles } from './file_send.js';
 import { shareFile } from './file_share.js';
+/** @import { Guard } from '../../state/conflicts.js' */
 /** @import { Shareable } from './file_share.js' */
 
 /** Why the user may not change the list; '' if the user may. */
@@ -54,15 +55,16 @@ async function fetchBlob(file) {
 
 // ---- writing ----------------------------------------------------------------
 
-/** @type {(change: Promise<unknown>, name: string) => Promise<void>} */
-async function ifUnchanged(change, name) {
-  if (!await find(change, 'precondition_failed', 'file_not_found'))
-    throw Object.assign(new Error(`${visible(name)} has changed in the meantime, and was left as it is.`),
-      { hint: 'Check the present version, and then start again.' });
-}
+/** A file as the item of a guard. putFile() and deleteFile() derive the same ETag.
+ * @param {string} name a byte string @param {Rest.FileEntry | null} shown */
+const fileItem = (name, shown) => ({
+  what: labelOf(name), shown, read: () => findFile(name), etagOf: (/** @type {Rest.FileEntry} */ it) => `"${it.hash}"`,
+  describe: (/** @type {Rest.FileEntry} */ it) => `${size(it.size)}, written by ${writerOf(it)}\nContent ${it.hash?.slice(0, 10)}`,
+});
 
-/** @param {{ of: Rest.FileEntry }} props */
-const Replaced = ({ of }) => html`<p>This replaces the current version: <${Version} of=${of} />. It becomes a former version.</p>`;
+/** @type {(guard: Guard, name: string, shown: Rest.FileEntry | null, content: Parameters<typeof putFile>[1]) => Promise<unknown>} */
+const writeFile = (guard, name, shown, content) =>
+  guard({ ...fileItem(name, shown), write: (_, current) => putFile(name, content, current ?? null) });
 
 /** @param {Rest.FileEntry} former */
 async function restore(former) {
@@ -73,9 +75,9 @@ async function restore(former) {
   await ask({
     title: `Restore ${labelOf(name)}?`, confirm: 'Restore',
     body: html`<div class="wrap"><p>This version becomes current again: <${Version} of=${former} />.</p>
-      ${current && html`<${Replaced} of=${current} />`}</div>`,
-    async run() {
-      await ifUnchanged(putFile(name, content, current), former.name);
+      ${current && html`<p>This replaces the current version: <${Version} of=${current} />. It becomes a former version.</p>`}</div>`,
+    async run(_, __, guard) {
+      await writeFile(guard, name, current, content);
       say(`${former.name} was restored`);
     },
   });
@@ -89,15 +91,12 @@ export const keepAsFile = (blob) => ask({
   title: `Keep ${titleOf(blob)} under a name`, confirm: 'Keep',
   body: html`<${Field} label="Name" name="name" required defaultValue=${ownName(blob)}
     hint="It then appears under “All files”. Slashes form folders, as in models/llama.bin." />`,
-  async run(answer) {
+  async run(answer, _, guard) {
     const name = typedName(answer.name);
     const current = await findFile(name);
-    const run = async () => {
-      await ifUnchanged(putFile(name, { hash: blob.hash, kind: blob.kind === 'folder' ? blob.kind : '' }, current), answer.name);
-      say(`${answer.name} was stored`);
-    };
-    if (!current || current.hash === (blob.content ?? blob.hash)) await run();
-    else confirmLoss({ title: `Replace ${labelOf(name)}?`, confirm: 'Replace', lost: html`<${Replaced} of=${current} />`, run });
+    await writeFile(guard, name, current?.hash === (blob.content ?? blob.hash) ? current : null,
+      { hash: blob.hash, kind: blob.kind === 'folder' ? blob.kind : '' });
+    say(`${answer.name} was stored`);
   },
 });
 
@@ -111,21 +110,27 @@ async function filesOf(row) {
   return items;
 }
 
-/** @type {(rows: Rest.FileEntry[], onConfirmed?: () => void) => Promise<void>} */
-async function deleteFiles(rows, onConfirmed) {
+/** @type {(rows: Rest.FileEntry[], onDeleted?: () => void) => Promise<void>} */
+async function deleteFiles(rows, onDeleted) {
   const files = (await Promise.all(rows.map(filesOf))).flat();
   const what = titleOfAll(files.map((it) => visible(it.name)));
-  if (!files.length || !await confirmLoss({
+  if (!files.length) return;
+  await confirmLoss({
     title: `Delete ${what}${isInCluster() ? ' in the whole cluster' : ''}?`, confirm: 'Delete',
     lost: html`
       <ul class="chosen-list scrolls" tabindex="0">${files.map((file) => html`
         <li>${visible(file.name)} <span class="muted"><${Version} of=${file} /></span></li>`)}</ul>
       <p>Any shares end. “Former versions” can restore a file for a week, unless the space is needed earlier.</p>`,
-  })) return;
-  onConfirmed?.();
-  if (files.some((it) => nameBytes(it) === place.value.name)) location.hash = listHref({ ...place.value, name: '' });
-  await edit(changeEach(files, 'deleted', (file) => ifUnchanged(deleteFile(file), file.name), (file) => visible(file.name)));
-  say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted`);
+    async run(_, __, guard) {
+      await edit(changeEach(files, 'deleted', (file) => guard({ ...fileItem(nameBytes(file), file), wanted: '',
+        write(___, current) {
+          if (nameBytes(file) === place.value.name) location.hash = listHref({ ...place.value, name: '' });
+          return deleteFile(current ?? file);
+        } }), (file) => visible(file.name)));
+      onDeleted?.();
+      say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted`);
+    },
+  });
 }
 
 /** A prefix exists only through the names below it, so this merely opens it. */
@@ -140,7 +145,7 @@ export const newFolder = () => ask({
 /**
  * The actions on these rows of the list. Share applies to the first one. Only Delete accepts prefixes.
  * @param {Rest.FileEntry[]} files
- * @param {() => void} [onDelete] runs when the user has confirmed the deletion
+ * @param {() => void} [onDelete] runs after the deletion
  */
 export function fileActions(files, onDelete) {
   const cannotWrite = whyNot('blobs:write');

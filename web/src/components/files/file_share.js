@@ -2,7 +2,7 @@
 import { html } from 'htm/preact';
 import { generate } from 'lean-qr/nano';
 import { titleOf } from '../../lib/names.js';
-import { readersText } from '../../lib/share.js';
+import { isEndless, readersText, timeText } from '../../lib/share.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { edit } from '../../state/lists.js';
@@ -68,12 +68,19 @@ export async function shareFile(file) {
   });
 }
 
-/** `id` is the hash of a file or the id of a document. @type {(id: string, title: string) => unknown} */
-export const revokeShare = (id, title) => confirmLoss({
-  title: `Revoke the share of ${title}?`, confirm: 'Revoke share',
-  lost: 'Its tickets stop working, and running downloads end. Recipients keep what they have downloaded.',
-  async run() {
-    await edit(call('DELETE', routes.share(id)));
-    say(`The share of ${title} was revoked`);
-  },
-});
+/** `id` is the hash of a file or the id of a document. @type {(id: string, title: string) => Promise<unknown>} */
+export async function revokeShare(id, title) {
+  const read = async () => (await call('GET', routes.shares())).items.find((it) => it.id === id)?.expires;
+  const shown = await read();
+  return confirmLoss({
+    title: `Revoke the share of ${title}?`, confirm: 'Revoke share',
+    lost: 'Its tickets stop working, and running downloads end. Recipients keep what they have downloaded.',
+    async run(_, __, guard) {
+      /** Without a share, the node explains that it may belong to a folder. @param {Record<string, string>} [condition] */
+      const write = (condition) => call('DELETE', routes.share(id), undefined, condition);
+      await edit(shown ? guard({ what: 'The share', shown, read, etagOf: (expires) => `"${expires}"`, wanted: '', write,
+        describe: (expires) => (isEndless(expires) ? 'Never expires' : `Expires on ${timeText(expires)}`) }) : write());
+      say(`The share of ${title} was revoked`);
+    },
+  });
+}

@@ -62,7 +62,7 @@ function PlacementForm({ of, isForLater }) {
 
 /** @type {(policy: Pick<Rest.Placement, 'replicas' | 'where' | 'spread'>) => string} */
 const policyText = ({ replicas, where, spread }) =>
-  [`replicas: ${replicas ?? 'default'}`, ...pairsOf(where), spread && `spread by ${spread}`].filter(Boolean).join(', ');
+  [replicas ? `${replicas} replica${replicas === 1 ? '' : 's'}` : 'no policy', ...pairsOf(where), spread && `spread by ${spread}`].filter(Boolean).join(', ');
 
 /** @param {Rest.Placement} it */
 const placementText = ({ auto, later, ...own }) => [`This version: ${policyText(own)}`, later && `Later versions: ${policyText(later)}`,

@@ -84,16 +84,23 @@ function Diagnostics({ row }) {
 
 /** Sends only the labels that have changed. @param {NodeRow} row */
 async function changeLabels({ id, name }) {
-  const old = (await call('GET', routes.nodes())).items.find((it) => it.id === id)?.labels ?? {};
+  const read = async () => (await call('GET', routes.nodes())).items.find((it) => it.id === id)?.labels ?? {};
+  const old = await read();
   return ask({
     title: `Labels of ${name}`, confirm: 'Save',
     body: html`<${Field} label="Labels" name="text" placeholder="site=berlin, role=hv"
       defaultValue=${Object.entries(old).map((pair) => pair.join('=')).join(', ')} hint="Labels select the nodes of rollouts and policies." />`,
-    run({ text }) {
+    run({ text }, _, guard) {
       const wanted = parseLabels(text);
       const changed = Object.keys({ ...old, ...wanted }).filter((key) => old[key] !== wanted[key]);
-      return changed.length && call('POST', routes.memberLabels(id),
-        { labels: Object.fromEntries(changed.map((key) => [key, wanted[key] ?? null])) }).then(machinesChanged);
+      /** @param {Record<string, string> | null | undefined} labels */
+      const pick = (labels) => Object.fromEntries(changed.map((key) => [key, labels?.[key] ?? null]));
+      /** @param {Record<string, string>} labels */
+      const describe = (labels) => changed.map((key) => (labels[key] == null ? `no ${key}` : `${key}=${labels[key]}`)).join(', ');
+      // The node checks `previous` in place of an ETag.
+      return changed.length && guard({ what: `A label of ${name}`, shown: old, read, describe, wanted: describe(wanted),
+        write: (__, current) => call('POST', routes.memberLabels(id), { labels: pick(wanted), previous: pick(current) }),
+      }).then(machinesChanged);
     },
   });
 }

@@ -10,6 +10,7 @@ import { awaitDrainPoll, departing, drainPoll, pendingRemovals, rowOf } from '..
 import { complain, go, idOn, say } from '../../state/page.js';
 import { ask, Bar, confirmLoss, withCode } from '../controls.js';
 import { Check, reloadCluster } from './nodes_join.js';
+/** @import { Guard } from '../../state/conflicts.js' */
 /** @import { MenuItem } from '../controls.js' */
 /** @import { NodeRow } from '../../state/node_rows.js' */
 
@@ -171,8 +172,19 @@ function LossReport({ drain, name, stays }) {
     </div>${warnings}`;
 }
 
-/** The user accepts only a loss that the dialog has shown. @type {(drain?: Rest.Drain | null) => string} */
-const forceFor = (drain) => (drain?.loss_count ? 'true' : '');
+/** @param {Rest.Drain} drain */
+const lossText = (drain) => [...drain.losses.map((it) => `${it.kind} ${it.name} (${size(it.size)})`).sort(),
+  ...unlisted(drain) ? [`and ${unlisted(drain)} more`] : []].join('\n') || 'Nothing is lost';
+
+/**
+ * The user accepts only a loss that the dialog has shown. Without `force`, the node itself refuses any loss. It cannot
+ * compare two losses, because a report is a survey of the members, and has no version.
+ * @type {(guard: Guard, row: NodeRow, shown: Rest.Drain | null | undefined, send: (force: string) => Promise<void>) => Promise<void>}
+ */
+const withShownLoss = (guard, row, shown, send) => (!shown ? send('') : guard({
+  what: `What the cluster would lose without ${row.name}`, shown, read: () => readLoss(row), describe: lossText,
+  write: (_, current) => send(current?.loss_count ? 'true' : ''),
+}));
 
 /**
  * Sends a departure. If the node refuses it for the sake of the majority, a further dialog asks for that consent.
@@ -212,11 +224,11 @@ async function demote(row) {
       <p>${name} can still read everything, but it cannot change the cluster, vote or hold replicas.
         The invitations that it may know are revoked.</p>
       <p>To undo this, you must remove ${name} and invite it again.</p></div>`,
-    run: () => withMajorityConsent(async (consent) => {
-      const { revoked_invitations: revoked } = await call('POST', routes.memberDemote(id, { force: forceFor(drain), ...consent }));
+    run: (_, __, guard) => withShownLoss(guard, row, drain, (force) => withMajorityConsent(async (consent) => {
+      const { revoked_invitations: revoked } = await call('POST', routes.memberDemote(id, { force, ...consent }));
       await reloadCluster();
       say(`${name} is a consumer`, revokedText(revoked));
-    }),
+    })),
   });
 }
 
@@ -279,10 +291,10 @@ async function remove(row) {
         that are stored on it.</p>
       ${reusable > 0 && html`<${Check} name="revoke" checked>Revoke ${
         count(reusable, 'reusable invitation')}, which ${name} may know</${Check}>`}</div>`,
-    async run({ revoke, drains }) {
+    async run({ revoke, drains }, _, guard) {
       const removal = { name, keepsInvitations: reusable > 0 && !revoke };
       if (!drains) {
-        await removeNow(id, removal, { force: forceFor(drain) });
+        await withShownLoss(guard, row, drain, (force) => removeNow(id, removal, { force }));
         return;
       }
       await changeDrain('PUT', id);
@@ -303,10 +315,10 @@ export async function leave(row) {
         files of other members${join ? '' : ', and needs a new invitation to rejoin'}.</p>
       ${join && html`<p>At its next start, ${row.name} tries to join with its configured invitation. To prevent that,
         remove ${join.source ?? 'the invitation from its settings'}.</p>`}</div>`,
-    run: () => depart(row.id, async (consent) => {
-      await call('DELETE', routes.ownCluster({ force: forceFor(drain), ...consent }));
+    run: (_, __, guard) => withShownLoss(guard, row, drain, (force) => depart(row.id, async (consent) => {
+      await call('DELETE', routes.ownCluster({ force, ...consent }));
       say('This node has left the cluster');
-    }),
+    })),
   });
 }
 
