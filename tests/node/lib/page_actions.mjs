@@ -14,16 +14,16 @@ import { randomBytes } from 'node:crypto';
 import { admit, clusterOf, untilLinked } from './cluster.mjs';
 import { until } from './wait.mjs';
 
-const exists = async (node, path) => (await node.call('GET', `/api/v1${path}`)).status === 200;
+export const exists = async (node, path) => (await node.call('GET', `/api/v1${path}`)).status === 200;
 const lists = async (node, path, name) => (await node.api('GET', path)).items.some((it) => it.name === name);
-const fileOf = (name, size = 1000) => ({ name, mimeType: 'application/octet-stream', buffer: randomBytes(size) });
+export const fileOf = (name, size = 1000) => ({ name, mimeType: 'application/octet-stream', buffer: randomBytes(size) });
 const addFile = (node, name) => node.api('POST', `/blobs?name=${name}`, { body: randomBytes(100) });
-const versionsOf = async (node, name) => (await node.api('GET', `/images?name=${name}`)).items.map((it) => it.version).join();
+export const versionsOf = async (node, name) => (await node.api('GET', `/images?name=${name}`)).items.map((it) => it.version).join();
 const channelOf = async (node, name) => (await node.api('GET', `/images/${name}/stable`)).version;
-const rolloutPath = (name) => `/images/${name}/stable/rollout`;
+export const rolloutPath = (name) => `/images/${name}/stable/rollout`;
 
 /** The versions 1 to 3, of which `stable` has moved from 1 to 2. */
-async function addImage(node, name, { hasRollout } = {}) {
+export async function addImage(node, name, { hasRollout } = {}) {
   for (const version of '123') await node.addImage(`${name}:${version}`, 1000);
   for (const version of '12') await node.api('PUT', `/images/${name}/stable`, { json: { version } });
   if (hasRollout) await node.api('PUT', rolloutPath(name), { json: { where: { role: 'none' } } });
