@@ -7,7 +7,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { lines } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { PAGE, setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -47,6 +49,18 @@ test('a line names the token or file that its path does not name', async (t) => 
   assert.deepEqual(await named('?target=laptop'), [['addToken', 'laptop']]);
   assert.deepEqual(await named('?target=report'),
     [['deleteBlob', 'report.pdf'], ['getBlobTicket', 'report.pdf'], ['addBlob', undefined]]);
+});
+
+test('a login that changes the password says so, without either password', async (t) => {
+  const node = await startNode(t);
+  const passwords = ['the first password', 'the second password'];
+  await setPassword(node, passwords[0]);
+  const logIn = (json) => node.api('POST', '/session', { json, headers: PAGE });
+  await logIn({ password: passwords[0] });
+  await logIn({ password: passwords[0], new_password: passwords[1] });
+  const { items } = await node.api('GET', '/audit?action=login', { headers: { authorization: `Bearer ${node.ownerToken()}` } });
+  assert.deepEqual(items.map(({ object, change }) => `${object} ${change}`).sort(), ['admin password', 'admin undefined']);
+  assert.doesNotMatch(readFileSync(join(node.dir, 'audit'), 'utf8'), /first password|second password/);
 });
 
 test('a call is recorded even if its client disconnects before the response', async (t) => {

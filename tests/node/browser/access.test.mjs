@@ -46,6 +46,11 @@ test('audit lines become sentences with names', () => {
     [anna('pruneStorage', 'storage/prune', { by: 'member', address: node }), 'anna on birch pruned storage'],
     [{ by: 'peer', name: node, action: 'readBlob', target: file, status: 403 }, 'birch tried to read photos'],
     [{ action: 'login', target: '/api/v1/session', status: 401 }, 'An unknown client tried to log in'],
+    [{ action: 'login', target: '/api/v1/session', object: 'vera', change: 'password' }, 'vera changed their password'],
+    [{ action: 'login', target: '/api/v1/session', status: 401, change: 'password' }, 'An unknown client tried to change a password'],
+    [anna('changeSharedSettings', 'cluster/settings', { object: `id=${node}`, change: 'images.grace log.level=warn' }),
+      'anna set images.grace=(default) log.level=warn for birch'],
+    [anna('changeSharedSettings', 'cluster/settings', { object: 'rack=a', change: 'log.level' }), 'anna reset log.level for nodes with rack=a'],
     [{ by: 'token', name: 'ci', status: 403, count: 7 }, 'Token ci made 7 more refused requests'],
   ]) assert.equal(sentenceOf(line, nameOf), sentence);
 });

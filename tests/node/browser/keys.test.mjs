@@ -237,6 +237,27 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await dialog.waitFor({ state: 'detached' }); // until then, the page ignores typing
   });
 
+  await t.test('the dialog shows the value of the selected node, and that node’s refusal', async () => {
+    await page.getByLabel('Search settings').fill('');
+    await press('Change images.grace');
+    const value = dialog.getByLabel('Value');
+    for (const [label, used] of [['birch (this node)', '7m'], ['alder', '5m']]) {
+      await dialog.getByLabel('Apply to').selectOption({ label });
+      await untilEqual(() => value.inputValue(), used);
+    }
+    await press('Cancel');
+    await change('peers.dead_after', '2s', 'alder');
+    await dialog.getByRole('alert').getByText(/alder cannot apply the change, because peers.ping_interval/).waitFor();
+    await refusedOnce(409);
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/setting-refused.png` });
+    await press('Cancel');
+    await change('limits.download', '800 Mbit/s', 'all nodes');
+    await row('limits.download').getByText('95.3 MiB/s').waitFor();
+    await change('images.grace', '6m', 'all nodes');
+    await page.locator('.notice', { hasText: 'birch sets images.grace with a flag' }).waitFor();
+    await dialog.waitFor({ state: 'detached' });
+  });
+
   await t.test('settings report overrides, restarts and local values', async () => {
     await page.getByLabel('Search settings').fill('');
     await row('images.grace').getByText('Overrides the shared value').waitFor();
@@ -275,7 +296,17 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await press('Resume');
     await lines.getByText('blobs/second: 400').waitFor();
     await page.getByLabel('Level').selectOption('error');
+    await page.getByLabel('Node', { exact: true }).selectOption({ label: 'alder' });
+    await page.reload();
     await page.getByText('No lines match').waitFor();
+    await until('the filters have survived the reload', async () => `${await Promise.all(['Search the logs', 'Node', 'Level']
+      .map((label) => page.getByLabel(label, { exact: true }).inputValue()))}` === `blobs/,${alder.id},error`);
+    const report = await page.getByRole('link', { name: 'Save a report' }).getAttribute('href');
+    assert.equal(await page.evaluate(async (path) => (await (await fetch(path)).json()).node.id, report), alder.id);
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+    await page.locator('.logs').getByText('curl', { exact: true }).dispatchEvent('click'); // hidden by default
+    assert.match(await until('the command is copied', () => page.evaluate(() => navigator.clipboard.readText())),
+      new RegExp(`nodes/${alder.id}/api/v1/logs\\?level=error&text=blobs`));
     await page.setViewportSize({ width: 360, height: 700 });
     assert.equal(await overflow(page), 0);
     assertCalm(page);

@@ -102,26 +102,49 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     assertCalm(other);
   });
 
-  await t.test('the week is kept by the node', async () => {
+  await t.test('the schedule takes an entry after a saved limit, and keeps the entries of others', async () => {
     await go('Limits and schedule');
+    await page.getByText(/clock, which shows \w{3} \d\d:\d\d/).waitFor();
+    await page.getByLabel('Priority low, sending').fill('80 Mb');
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.locator('.form-error', { hasText: '10 MiB/s or 80 Mbit/s' }).waitFor();
+    assert.equal(await page.locator('[aria-invalid=true]').inputValue(), '80 Mb');
+    await page.getByLabel('Priority low, sending').fill('80 Mbit/s');
+    await page.getByRole('button', { name: 'Save' }).click();
+    await until('the limit is saved', async () => (await limits()).per_priority.low.upload_bytes_per_s === 10e6);
+    const theirs = { days: ['sun'], from: '01:00', to: '02:00', ...none };
+    await b.api('PUT', '/schedules', { json: { items: [theirs] } });
     const form = page.getByRole('form', { name: 'New entry' });
     await form.getByLabel('Sending').fill('1 MB/s');
     await form.getByRole('button', { name: 'Add' }).click();
     await page.locator('.schedule-entry', { hasText: 'Mon to Fri, 08:00 to 18:00' }).waitFor();
-    const { items } = await b.api('GET', '/schedules');
-    assert.deepEqual(items, [{
-      days: ['mon', 'tue', 'wed', 'thu', 'fri'], from: '08:00', to: '18:00',
-      ...none, upload_bytes_per_s: 1_000_000,
-    }]);
+    const mine = { days: ['mon', 'tue', 'wed', 'thu', 'fri'], from: '08:00', to: '18:00', ...none, upload_bytes_per_s: 1_000_000 };
+    assert.deepEqual((await b.api('GET', '/schedules')).items, [theirs, mine]);
+
     await b.api('PUT', '/schedules', { json: { items: [] } });
-    await form.getByRole('button', { name: 'Add' }).click();
-    await page.locator('.notice.error', { hasText: 'It has changed in the meantime' }).waitFor();
+    await page.getByRole('button', { name: /^Earlier/ }).click();
+    await page.locator('.notice.error', { hasText: 'The schedule has changed in the meantime' }).waitFor();
     await page.getByText('The schedule is empty').waitFor();
+  });
+
+  await t.test('a limit that has changed meanwhile is overwritten only on request', async () => {
+    const field = page.getByLabel('Priority low, sending');
+    const low = async () => Object.values((await limits()).per_priority.low);
+    await field.fill('2 MB/s');
+    await b.api('PATCH', '/limits', { json: { per_priority: { low: { upload_bytes_per_s: 5e6, download_bytes_per_s: 7e6 } } } });
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.locator('.conflict').waitFor();
+    assert.deepEqual(await page.locator('.conflict dd').allInnerTexts(), ['Priority low, sending: 10 MB/s', 'Priority low, sending: 5 MB/s']);
+    assert.deepEqual([await low(), await field.inputValue()], [[5e6, 7e6], '2 MB/s']);
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/limits-conflict.png`, fullPage: true });
+    await page.getByRole('button', { name: 'Save anyway' }).click();
+    await until('the limit is saved', async () => `${await low()}` === `${[2e6, 7e6]}`);
+    await page.locator('.conflict').waitFor({ state: 'detached' });
   });
 
   await t.test('the console shows no errors', () => {
     // The browser itself reports the one change that was refused.
-    page.complaints = page.complaints.filter((text) => !/status of 412/.test(text));
+    page.complaints = page.complaints.filter((text) => !/status of 400/.test(text));
     assertCalm(page);
   });
 });

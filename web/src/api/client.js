@@ -17,6 +17,7 @@ export class Problem extends Error {
     this.hint = advice;
     this.details = details;
     this.loss = document.loss; // cluster_not_drained: the loss report
+    this.pointer = document.pointer; // invalid_request: the field
     this.file = document.file; // foreign_file: the current version
     /** @type {import('../state/conflicts.js').Conflict | undefined} */
     this.conflict = undefined;

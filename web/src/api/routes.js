@@ -79,19 +79,18 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node; '': of the serving node
  * @property {(node: string, id: string) => Path<Rest.Transfer>} transferOf the same
- * @property {() => Path<Rest.Settings>} config
- * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
+ * @property {(node?: string) => Path<Rest.Settings>} config by default of the shown node
+ * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[], not_applied: { message: string }[], not_applied_count: number }>} sharedSettings
  * @property {(isServing?: boolean) => Path<Rest.Cluster>} keyState
  * @property {(filter: Query) => Path<Rest.KeyList>} kvList by default from the node's own copy
  * @property {(key: string, options?: Query) => Path<never, Rest.KeyWritten>} kvKey
  * @property {(filter: Query) => string} kvChanges
  * @property {(node: string, filter: Query) => Path<Rest.LogLines>} logsOf '': the serving node
  * @property {() => Path<any>} openapi
- * @property {(filter?: Query) => Path<Rest.LogLines>} logs
- * @property {(options?: Query) => string} diag
+ * @property {() => string} diag
  * @property {() => Path<never, Rest.Bandwidth>} bandwidth
  * @property {() => Path<never, Rest.ConnectionTest>} connectTest
- * @property {(node: string) => string} diagOf the report of another node, as a download
+ * @property {(node: string) => string} diagOf the report of a node, as a download; '': the serving node
  * @property {() => Path<Rest.Trust>} trust
  * @property {(filter?: Query) => Path<Page<Rest.Image> & { total?: number }>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, Rest.ImageDeletion>} image
@@ -236,7 +235,7 @@ export const routes = /** @type {Routes} */ ({
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   transferOf: (node, id) => `${routes.transfersOf(node)}/${part(id)}`,
   transfersOf: (node) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/transfers`,
-  config: () => `${base}/config`,
+  config: (node) => `${node ? `api/v1/nodes/${part(node)}/api/v1` : base}/config`,
   sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
   keyState: (isServing) => `${isServing ? 'api/v1' : base}/cluster`,
   kvList: (filter) => `${base}/cluster/kv${query({ consistency: 'local', ...filter })}`,
@@ -244,10 +243,9 @@ export const routes = /** @type {Routes} */ ({
   kvChanges: (filter) => `${base}/cluster/changes${query(filter)}`,
   logsOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/logs${query(filter)}`,
   openapi: () => 'openapi.json',
-  logs: (filter = {}) => `${base}/logs${query(filter)}`,
-  diag: (options = {}) => `${base}/diag${query(options)}`,
+  diag: () => `${base}/diag`,
   connectTest: () => `${base}/diag/connect-test`,
-  diagOf: (node) => `api/v1/nodes/${part(node)}/api/v1/diag?download=`,
+  diagOf: (node) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/diag?download=`,
   bandwidth: () => `${base}/diag/bandwidth-test`,
   trust: () => `${base}/trust`,
   images: (filter = {}) => `${base}/images${query(filter)}`,

@@ -105,6 +105,10 @@ const forwarded = {
 function phraseOf(line) {
   const { action, method, target = '', change = '' } = line;
   if (!action) return 'send a request';
+  if (action === 'login' && change) return line.object ? 'change their password' : 'change a password';
+  if (action === 'changeSharedSettings' && change) {
+    return `${change.includes('=') ? `set ${change.replace(/(?<=^| )\w[^ =]*(?= |$)/g, '$&=(default)')}` : `reset ${change}`} for $`;
+  }
   if (change === 'cluster enabled=false') return 'disable remote access for the cluster';
   if (/^cluster( |$)/.test(change)) return `${phraseOf({ ...line, change: change.slice('cluster '.length) })} for the cluster`;
   const [, path, resource] = /^\/api\/v1\/nodes\/[^/]+(\/(?:api\/v1\/)?([^/?]*)[^?]*)/.exec(target) ?? [];
@@ -123,7 +127,7 @@ function phraseOf(line) {
 
 /** @type {Record<string, string>} */
 const irregular = {
-  set: 'set', read: 'read', put: 'put', send: 'sent', leave: 'left', log: 'logged', stop: 'stopped',
+  set: 'set', reset: 'reset', read: 'read', put: 'put', send: 'sent', leave: 'left', log: 'logged', stop: 'stopped',
   ban: 'banned', unban: 'unbanned', cancel: 'cancelled', verify: 'verified', lose: 'lost',
   forget: 'forgot', write: 'wrote',
 };
@@ -174,6 +178,7 @@ function objectOf({ object, target = '', action = '' }, nameOf) {
   const param = /[?&](?:name|image|tag)=(.*?)(?:&\w+=|$)/.exec(target)?.[1];
   const rest = path.replace(/^\/api\/v1\/(cluster\/|access\/)?[^/]*\/?/, '');
   const [, id, key] = /^([0-9a-f]{64}|[^/]*)(?:\/entries\/(.*))?/s.exec(rest) ?? [];
+  if (action === 'changeSharedSettings' && object?.includes('=')) return object.startsWith('id=') ? nameOf(object.slice(3)) : `nodes with ${object}`;
   if (object) return object;
   const version = /[?&]version=([^&]+)/.exec(target)?.[1];
   if (action === 'createImageUpload' && param && version) return `${param}:${version}`;

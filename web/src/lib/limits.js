@@ -3,6 +3,15 @@ import { rate, trimmed } from './format.js';
 
 // ---- speeds -----------------------------------------------------------------
 
+export const speedHint = 'Enter a speed such as 10 MiB/s or 80 Mbit/s; ' +
+  'leave the field empty for no limit.';
+
+/**
+ * A typed speed as the value of a request; the node parses it. An empty text and "none" are no limit, which is 0.
+ * @type {(text: string) => string | 0}
+ */
+export const speedValue = (text) => (/^\s*(none|0)?\s*$/i.test(text) ? 0 : text.trim().replace(',', '.'));
+
 // A speed is written "10 MB/s", "80 Mbit/s" or "512 KiB/s". "Mb" is refused: some
 // people mean bits by it and some bytes.
 const written = /^(\d+(?:[.,]\d+)?)\s*([kKmMgG]?)(i?)(B|bit)(?:\/s|ps)?$/;
@@ -12,9 +21,6 @@ const decimal = { '': 1, k: 1e3, m: 1e6, g: 1e9 };
 const binary = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
 
 const mostSpeed = 2 ** 34; // the maximum of Rate in openapi.yaml
-
-export const speedHint = 'Enter a speed such as 10 MiB/s or 80 Mbit/s; ' +
-  'leave the field empty for no limit.';
 
 /**
  * Bytes a second. An empty text, "none" and 0 are no limit, which is 0; null: the
@@ -107,7 +113,7 @@ export function hoursText({ from, to }) {
   return `${from} to ${to}${to < from ? ' of the next day' : ''}`;
 }
 
-/** @type {(entry: Rest.ScheduleEntry) => string} */
+/** @type {(entry: Pick<Rest.ScheduleEntry, 'days' | 'from' | 'to'>) => string} */
 export const whenText = (entry) => `${daysText(entry.days)}, ${hoursText(entry)}`;
 
 /** @type {(entry: Partial<Rest.Rates>, inBits?: boolean) => string} */

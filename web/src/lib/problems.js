@@ -67,7 +67,7 @@ export const withUnits = (text) => text
   .replace(/(?<=[ (]\d+)[KMGT]iB(?=\.?(?:$|[ ),;]))/g, ' $&');
 
 /** Codes whose title alone is too general: the user needs `detail` to correct the input. */
-const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout|doc_sync)_refused|cluster_(majority|not_drained)|p2p_cannot_start|unsafe_entries|folder_conflict)$/;
+const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout|doc_sync|setting)_refused|cluster_(majority|not_drained)|p2p_cannot_start|unsafe_entries|folder_conflict)$/;
 
 /**
  * `message` states what failed, `hint` what to do, and `details` is the technical cause.

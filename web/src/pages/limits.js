@@ -1,18 +1,15 @@
 // Speed limits: a table to change them in, and their weekly schedule.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import {
-  dayNames, days, limitText, parseSpeed, speedHint, speedText, whatText, whenText,
-} from '../lib/limits.js';
-import { changedMeanwhile } from '../lib/problems.js';
+import { dayNames, days, limitText, speedText, speedValue, whatText, whenText } from '../lib/limits.js';
 import { asProblem } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { newGuard } from '../state/conflicts.js';
 import { curl } from '../state/curl.js';
 import {
-  limits, limitsProblem, loadLimits, loadSchedule, patchLimits, putSchedule,
-  schedule, scheduleProblem, watchLimits,
+  editSchedule, limits, limitsProblem, loadLimits, loadSchedule, patchLimits, schedule, scheduleProblem, watchLimits,
 } from '../state/limits.js';
-import { complain, hrefOf, say, units } from '../state/page.js';
+import { hrefOf, say, units } from '../state/page.js';
 import {
   ask, Button, copy, CopyButton, FormErrorText, ProblemBox, SpeedField, watchInput, withText,
 } from '../components/controls.js';
@@ -20,74 +17,44 @@ import { Page } from '../components/page.js';
 /** @import { Day } from '../lib/limits.js' */
 /** @import { FormError } from '../components/controls.js' */
 
+/** @typedef {FormError & { pointer?: string } | null} FieldError */
+
 const scope = 'node:write';
 
 // ---- limits -----------------------------------------------------------------
 
-/** @typedef {'upload_bytes_per_s' | 'download_bytes_per_s'} Way */
 const upKey = 'upload_bytes_per_s';
 const downKey = 'download_bytes_per_s';
+const exempt = '/exempt_local';
 
-/**
- * A row of the table: where its two limits are in an answer, and how a changed one
- * gets into a patch.
- * @typedef {object} LimitRowOf
- * @property {string} name
- * @property {string} id
- * @property {(l: Rest.Limits) => Rest.Rates} rates
- * @property {(patch: Rest.LimitsPatch, change: Rest.RatesPatch) => void} put
- */
+/** The rows of the table, with the JSON pointer of each row's limits. */
+const rows = [['Node total', ''], ['In slow mode', '/slow_mode_limits'], ['Per remote node', '/per_peer'],
+  ...['critical', 'high', 'normal', 'low'].map((it) => [`Priority ${it}`, `/per_priority/${it}`])];
 
-/** @type {(priority: Rest.Priority) => LimitRowOf} */
-const priorityRow = (priority) => ({
-  name: `Priority ${priority}`,
-  id: `per_priority.${priority}.`,
-  rates: (l) => l.per_priority[priority],
-  put(patch, change) {
-    const all = patch.per_priority ??= {};
-    all[priority] = { ...all[priority], ...change };
-  },
-});
+/** The labels and pointers of a row's two fields. @param {string[]} row */
+const fieldsOf = ([name, at]) => [[`${name}, sending`, `${at}/${upKey}`], [`${name}, receiving`, `${at}/${downKey}`]];
+const fields = [...rows.flatMap(fieldsOf), ['No limits on local networks', exempt]];
 
-/** @type {LimitRowOf[]} */
-const limitRows = [
-  {
-    name: 'Node total', id: '', rates: (l) => l,
-    put: (patch, change) => { Object.assign(patch, change); },
-  },
-  {
-    name: 'In slow mode', id: 'slow.', rates: (l) => l.slow_mode_limits,
-    put: (patch, change) => { patch.slow_mode_limits = { ...patch.slow_mode_limits, ...change }; },
-  },
-  {
-    name: 'Per remote node', id: 'per_peer.', rates: (l) => l.per_peer,
-    put: (patch, change) => { patch.per_peer = { ...patch.per_peer, ...change }; },
-  },
-  priorityRow('critical'), priorityRow('high'), priorityRow('normal'), priorityRow('low'),
-];
+/** @type {(from: any, pointer: string) => any} */
+const valueAt = (from, pointer) => pointer.split('/').slice(1).reduce((it, name) => it[name], from);
 
-/** @typedef {Record<string, string>} Texts of changed fields, by id of row and way */
-
-/**
- * The changes as a patch. `wrong` is the field whose text is not a speed, or ''.
- * @type {(l: Rest.Limits, texts: Texts, isExempt: boolean | null) =>
- *   { patch: Rest.LimitsPatch, wrong: string }}
- */
-function patchOf(l, texts, isExempt) {
-  /** @type {Rest.LimitsPatch} */
-  const patch = {};
-  for (const row of limitRows)
-    for (const way of /** @type {const} */ ([upKey, downKey])) {
-      const text = texts[row.id + way];
-      if (text == null) continue;
-      const value = parseSpeed(text);
-      if (value == null) return { patch: {}, wrong: row.id + way };
-      if (value !== row.rates(l)[way]) row.put(patch, { [way]: value });
-    }
-  if (isExempt != null && isExempt !== l.exempt_local)
-    patch.exempt_local = isExempt;
-  return { patch, wrong: '' };
+/** The object that has each value at its pointer. @type {(values: [string, unknown][]) => any} */
+function objectOf(values) {
+  /** @type {Record<string, any>} */
+  const all = {};
+  for (const [pointer, value] of values)
+    pointer.split('/').slice(1).reduce((it, name, i, names) => (it[name] ??= i < names.length - 1 ? {} : value), all);
+  return all;
 }
+
+/** The content of a field: the text of a speed, or the state of the checkbox. @param {number | boolean} value */
+const inputOf = (value) => (typeof value === 'boolean' ? value : speedText(value, units.value === 'bits'));
+
+/** One line for each of the chosen fields, unless `omitsOff` and it has no limit.
+ * @type {(isChosen: (pointer: string) => unknown, omitsOff?: boolean) => (l: Rest.Limits) => string} */
+const describer = (isChosen, omitsOff) => (l) => fields.filter(([, at]) => isChosen(at) && (!omitsOff || valueAt(l, at)))
+  .map(([label, at]) => `${label}: ${at === exempt ? l.exempt_local ? 'on' : 'off' : inputOf(valueAt(l, at)) || 'no limit'}`)
+  .join('\n') || 'No limits';
 
 function LimitsNow() {
   const l = limits.value;
@@ -106,50 +73,25 @@ const settingsPatch = {
   [upKey]: null, [downKey]: null, per_peer: null, per_priority: null, exempt_local: null,
 };
 
-async function resetLimits() {
-  const sure = await ask({
-    title: 'Reset the limits?',
-    confirm: 'Reset',
-    body: html`<p>All limits return to the values in the settings of this node and of the
-      cluster. Slow mode and the schedule are not changed.</p>`,
-  });
-  if (!sure) return false;
-  try {
-    await patchLimits(settingsPatch);
+/** @param {Rest.Limits} shown */
+const resetLimits = (shown) => ask({
+  title: 'Reset the limits?',
+  confirm: 'Reset',
+  body: html`<p>All limits return to the values in the settings of this node and of the
+    cluster. Slow mode and the schedule are not changed.</p>`,
+  async run(_answer, _form, guard) {
+    await guard({ what: 'A limit', shown, read: routes.limits(), describe: describer((at) => !at.startsWith('/slow'), true),
+      write: (condition) => patchLimits(settingsPatch, condition) });
     say('The limits were reset');
-    return true;
-  } catch (error) {
-    complain(error, 'Changing the limits');
-    return false;
-  }
-}
+  },
+});
 
-/**
- * @param {{ l: Rest.Limits, row: LimitRowOf, texts: Texts, wrong: string,
- *   onText: (key: string, text: string) => void, inBits: boolean }} props
- */
-function LimitRow({ l, row, texts, wrong, onText, inBits }) {
-  /** @type {(way: Way, label: string) => unknown} */
-  const cell = (way, label) => {
-    const key = row.id + way;
-    /** @param {string} text */
-    const change = (text) => onText(key, text);
-    return html`
-      <td><${SpeedField} id=${`limit-${key}`} isBare=${true}
-        label=${`${row.name}, ${label}`} isWrong=${wrong === key}
-        value=${texts[key] ?? speedText(row.rates(l)[way], inBits)}
-        onInput=${change} /></td>`;
-  };
-  return html`
-    <tr><th scope="row">${row.name}</th>
-      ${cell(upKey, 'sending')}${cell(downKey, 'receiving')}</tr>`;
-}
+/** By pointer. `was` is the value that the field showed before. @typedef {Record<string, { input: string | boolean, was: number | boolean }>} Edits */
 
 function LimitsForm() {
-  const [texts, setTexts] = useState(/** @type {Texts} */ ({}));
-  const [isExempt, setExempt] = useState(/** @type {boolean | null} */ (null));
-  const [error, setError] = useState(/** @type {FormError | null} */ (null));
-  const [wrong, setWrong] = useState('');
+  const [edits, setEdits] = useState(/** @type {Edits} */ ({}));
+  const [error, setError] = useState(/** @type {FieldError} */ (null));
+  const [guard, setGuard] = useState(newGuard);
   const [busy, setBusy] = useState(false);
   const l = limits.value;
 
@@ -158,50 +100,50 @@ function LimitsForm() {
       ? html`<${ProblemBox} problem=${limitsProblem.value}
           doing="Loading the limits" onRetry=${loadLimits} />`
       : html`<p class="muted">Loading…</p>`;
-  const { patch, wrong: bad } = patchOf(l, texts, isExempt);
-  const forget = () => {
-    setTexts({});
-    setExempt(null);
+  const changed = Object.entries(edits).filter(([, { input, was }]) => input !== inputOf(was));
+  const patch = objectOf(changed.map(([at, { input }]) => [at, typeof input === 'string' ? speedValue(input) : input]));
+  const isTouched = changed.length > 0;
+  const conflict = error?.conflict;
+  /** The answer to a conflict covers only the fields that it showed. @param {(now: Edits) => Edits} update */
+  const revise = (update) => {
+    setEdits(update);
     setError(null);
-    setWrong('');
+    setGuard(newGuard);
   };
-  /** @type {(key: string, text: string) => void} */
-  const touch = (key, text) => {
-    setTexts({ ...texts, [key]: text });
-    setError(null);
-    setWrong('');
-  };
-  const isTouched = bad !== '' || Object.keys(patch).length > 0;
-  const refuse = () => {
-    setWrong(bad);
-    setError({ message: speedHint });
-  };
+  const forget = () => revise(() => ({}));
+  /** @type {(at: string, input: string | boolean) => void} */
+  const touch = (at, input) => revise((now) => ({ ...now, [at]: { input, was: now[at]?.was ?? valueAt(l, at) } }));
+  /** @param {string} at */
+  const shownAt = (at) => edits[at]?.input ?? inputOf(valueAt(l, at));
   /** @param {Event} event */
   const save = async (event) => {
     event.preventDefault();
-    if (bad) return refuse();
-    if (!isTouched) return forget();
-    const isAsSent = watchInput(event.currentTarget);
+    if (busy || !isTouched) return;
     setBusy(true);
     try {
-      await patchLimits(patch);
-      if (isAsSent()) forget();
+      await guard({
+        what: 'A limit', shown: objectOf(changed.map(([at, { was }]) => [at, was])), read: routes.limits(),
+        describe: describer((at) => changed.some(([it]) => it === at)), write: (condition) => patchLimits(patch, condition),
+      });
+      // Only what the user has typed during the request stays.
+      revise((now) => Object.fromEntries(Object.entries(now).filter(([at, edit]) => edit !== edits[at])
+        .map(([at, edit]) => [at, edits[at] ? { ...edit, was: valueAt(limits.value, at) } : edit])));
       say('The limits were saved');
     } catch (problem) {
       setError(asProblem(problem));
+      loadLimits();
     }
-    return setBusy(false);
+    setBusy(false);
   };
-  const copyCurl = () => {
-    if (bad) return refuse();
-    return copy(isTouched ? curl('PATCH', routes.limits(), { body: patch })
-      : curl('GET', routes.limits()), 'Curl command');
+  /** @param {Event} event */
+  const overwrite = (event) => {
+    conflict?.accept();
+    return save(event);
   };
-  const reset = async () => {
-    if (await resetLimits()) forget();
-  };
+  const copyCurl = () => copy(isTouched ? curl('PATCH', routes.limits(), { body: patch }) : curl('GET', routes.limits()), 'Curl command');
+  const reset = async () => await resetLimits(l) && forget();
   /** @param {{ currentTarget: HTMLInputElement }} event */
-  const tick = ({ currentTarget }) => setExempt(currentTarget.checked);
+  const tick = ({ currentTarget }) => touch(exempt, currentTarget.checked);
 
   return html`
     <form class="limits-form" onSubmit=${save} novalidate>
@@ -209,18 +151,20 @@ function LimitsForm() {
         <caption class="offscreen">Speed limits</caption>
         <thead><tr><th scope="col"><span class="offscreen">Applies to</span></th>
           <th scope="col">Sending</th><th scope="col">Receiving</th></tr></thead>
-        <tbody>${limitRows.map((row) => html`
-          <${LimitRow} key=${row.name} l=${l} row=${row} texts=${texts} wrong=${wrong}
-            onText=${touch} inBits=${units.value === 'bits'} />`)}</tbody>
+        <tbody>${rows.map((row) => html`
+          <tr key=${row[0]}><th scope="row">${row[0]}</th>${fieldsOf(row).map(([label, at]) => html`
+            <td><${SpeedField} isBare=${true} label=${label} isWrong=${error?.pointer === at} value=${shownAt(at)}
+              onInput=${(/** @type {string} */ text) => touch(at, text)} /></td>`)}</tr>`)}</tbody>
       </table>
       <label class="check"><input type="checkbox" id="limit-exempt"
-        checked=${isExempt ?? l.exempt_local}
+        checked=${shownAt(exempt)}
         onChange=${tick} />
         <span>Nodes on local networks have no limits${' '}
           <span class="muted">(private, link-local and loopback addresses)</span></span></label>
       <div class="form-actions">
         <${Button} type="submit" kind="primary" scope=${scope} why=${isTouched ? '' : 'Nothing was changed.'}
-          disabled=${busy}>${busy ? 'Saving…' : 'Save'}<//>
+          aria-busy=${busy}>${busy ? 'Saving…' : 'Save'}<//>
+        ${conflict && html`<${Button} kind="danger" onClick=${overwrite}>Save anyway<//>`}
         ${isTouched && html`
           <button type="button" class="button" onClick=${forget}>Undo</button>`}
         <button type="button" class="button curl" onClick=${copyCurl}
@@ -238,41 +182,31 @@ function LimitsForm() {
 
 // ---- the schedule -----------------------------------------------------------
 
-/** @type {(items: Rest.ScheduleEntry[], done: string) => Promise<boolean>} */
-async function changeSchedule(items, done) {
-  try {
-    await putSchedule(items);
-    say(done);
-    return true;
-  } catch (error) {
-    complain(asProblem(error).code === 'precondition_failed'
-      ? { message: changedMeanwhile }
-      : error, 'Changing the schedule');
-    return false;
-  }
-}
+/** @param {Rest.ScheduleEntry} entry */
+const entryText = (entry) => `${whenText(entry)}: ${whatText(entry, units.value === 'bits')}`;
 
 /** @param {Rest.ScheduleEntry} entry */
-async function removeEntry(entry) {
-  const sure = await ask({
-    title: 'Remove this entry?',
-    confirm: 'Remove',
-    danger: true,
-    body: html`<p>${whenText(entry)}: ${whatText(entry, units.value === 'bits')}.</p>`,
-  });
-  if (sure)
-    await changeSchedule(
-      (schedule.value ?? []).filter((e) => e !== entry), 'The entry was removed');
-}
+const removeEntry = (entry) => ask({
+  title: 'Remove this entry?',
+  confirm: 'Remove',
+  danger: true,
+  body: html`<p>${entryText(entry)}.</p>`,
+  async run(_answer, _form, guard) {
+    await editSchedule(guard, (items) => {
+      const at = items.findIndex((it) => JSON.stringify(it) === JSON.stringify(entry));
+      return items.filter((_, i) => i !== at);
+    });
+    say('The entry was removed');
+  },
+});
 
 /**
  * Swaps an entry with the one before it: the first entry that applies counts.
  * @param {number} at
  */
-function moveEarlier(at) {
-  const items = [...schedule.value ?? []];
-  [items[at - 1], items[at]] = [items[at], items[at - 1]];
-  return changeSchedule(items, 'The order was changed');
+async function moveEarlier(at) {
+  await editSchedule(newGuard(), (items) => items.with(at - 1, items[at]).with(at, items[at - 1]), JSON.stringify);
+  say('The order was changed');
 }
 
 /** @param {{ entry: Rest.ScheduleEntry, at: number }} props */
@@ -281,7 +215,7 @@ const ScheduleEntry = ({ entry, at }) => html`
     <span><strong>${whenText(entry)}</strong>${' '}
       <span class="muted">${whatText(entry, units.value === 'bits')}</span></span>
     <span class="row-actions">
-      ${at > 0 && html`<${Button} kind="small" scope=${scope}
+      ${at > 0 && html`<${Button} kind="small" scope=${scope} doing="Changing the order"
         aria-label=${`Earlier: ${whenText(entry)}`} onClick=${() => moveEarlier(at)}>Earlier<//>`}
       <${Button} kind="small" scope=${scope}
         aria-label=${`Remove: ${whenText(entry)}`} onClick=${() => removeEntry(entry)}>Remove<//>
@@ -307,26 +241,6 @@ const workdays = days.slice(0, 5);
 /** @typedef {{ days: Day[], from: string, to: string, up: string, down: string }} EntryFields */
 
 /**
- * The entry that the fields describe, or what is wrong with them.
- * @type {(fields: EntryFields) => { entry: Rest.ScheduleEntry, error?: undefined } |
- *   { entry?: undefined, error: string }}
- */
-function entryOf(fields) {
-  const upload = parseSpeed(fields.up);
-  const download = parseSpeed(fields.down);
-  if (!fields.days.length) return { error: 'Choose a day.' };
-  if (!fields.from || !fields.to) return { error: 'Enter both times.' };
-  if (upload == null || download == null) return { error: speedHint };
-  return {
-    entry: {
-      days: days.filter((d) => fields.days.includes(d)),
-      from: fields.from, to: fields.to,
-      upload_bytes_per_s: upload, download_bytes_per_s: download,
-    },
-  };
-}
-
-/**
  * @param {{ id: string, label: string, value: string,
  *   onInput: (text: string) => void }} props
  */
@@ -338,55 +252,64 @@ const Time = ({ id, label, value, onInput }) => html`
 const newEntry = { days: workdays, from: '08:00', to: '18:00', up: '', down: '' };
 
 function AddEntry() {
-  const [fields, setFields] = useState(newEntry);
-  const [error, setError] = useState('');
+  const [typed, setTyped] = useState(newEntry);
+  const [error, setError] = useState(/** @type {FieldError} */ (null));
+  const [busy, setBusy] = useState(false);
   /** @param {Partial<EntryFields>} values */
   const set = (values) => {
-    setFields({ ...fields, ...values });
-    setError('');
+    setTyped({ ...typed, ...values });
+    setError(null);
   };
   /** @type {(name: 'from' | 'to' | 'up' | 'down') => (text: string) => void} */
   const setTo = (name) => (text) => set({ [name]: text });
   /** @param {Day} day */
   const toggle = (day) => set({
-    days: fields.days.includes(day)
-      ? fields.days.filter((d) => d !== day) : [...fields.days, day],
+    days: typed.days.includes(day)
+      ? typed.days.filter((d) => d !== day) : [...typed.days, day],
   });
-  const { entry, error: wrong } = entryOf(fields);
+  const when = { days: days.filter((d) => typed.days.includes(d)), from: typed.from, to: typed.to };
+  const wrong = !when.days.length ? 'Choose a day.' : when.from && when.to ? '' : 'Enter both times.';
   /** @param {Event} event */
   const add = async (event) => {
     event.preventDefault();
-    if (wrong != null) return setError(wrong);
+    if (busy) return undefined;
+    if (wrong) return setError({ message: wrong });
     const isAsSent = watchInput(event.currentTarget);
-    if (await changeSchedule([...schedule.value ?? [], entry], 'The entry was added') && isAsSent())
-      setFields(newEntry);
-    return undefined;
+    setBusy(true);
+    try {
+      await editSchedule(newGuard(), (items) => [...items, { ...when, [upKey]: speedValue(typed.up), [downKey]: speedValue(typed.down) }]);
+      say('The entry was added');
+      setError(null);
+      if (isAsSent()) setTyped(newEntry);
+    } catch (problem) {
+      setError(asProblem(problem));
+    }
+    return setBusy(false);
   };
   return html`
     <form class="schedule-form" onSubmit=${add} novalidate aria-label="New entry">
       <fieldset class="day-choice"><legend>Begins on</legend>
         ${days.map((day) => html`
           <label key=${day} class="day"><input type="checkbox" name=${day}
-            checked=${fields.days.includes(day)} onChange=${() => toggle(day)} />
+            checked=${typed.days.includes(day)} onChange=${() => toggle(day)} />
             <span>${dayNames[day]}</span></label>`)}</fieldset>
       <div class="schedule-fields">
-        <${Time} id="entry-from" label="From" value=${fields.from}
+        <${Time} id="entry-from" label="From" value=${typed.from}
           onInput=${setTo('from')} />
-        <${Time} id="entry-to" label="To" value=${fields.to}
+        <${Time} id="entry-to" label="To" value=${typed.to}
           onInput=${setTo('to')} />
-        <${SpeedField} id="entry-up" label="Sending" value=${fields.up}
-          isWrong=${error !== '' && parseSpeed(fields.up) == null}
+        <${SpeedField} id="entry-up" label="Sending" value=${typed.up}
+          isWrong=${error?.pointer?.endsWith(upKey)}
           onInput=${setTo('up')} />
-        <${SpeedField} id="entry-down" label="Receiving" value=${fields.down}
-          isWrong=${error !== '' && parseSpeed(fields.down) == null}
+        <${SpeedField} id="entry-down" label="Receiving" value=${typed.down}
+          isWrong=${error?.pointer?.endsWith(downKey)}
           onInput=${setTo('down')} />
       </div>
-      ${entry && html`<p class="facts-line" aria-live="polite">${whenText(entry)}:
-        ${' '}${whatText(entry, units.value === 'bits')}.</p>`}
+      ${!wrong && html`<p class="facts-line" aria-live="polite">${whenText(when)}</p>`}
       <div class="form-actions">
         <${Button} type="submit" kind="primary" scope=${scope} disabled=${!schedule.value}>Add<//>
       </div>
-      <${FormErrorText} error=${error ? { message: error } : null} />
+      <${FormErrorText} error=${error} />
     </form>`;
 }
 
@@ -400,7 +323,7 @@ const ScheduleCard = () => html`
     </div>
     <p class="muted">While an entry is active, its two limits replace the node totals.
         If entries overlap, the first one applies. Times refer to the
-        node’s clock.</p>
+        node’s clock${limits.value?.clock && html`, which shows <b>${limits.value.clock}</b>`}.</p>
     <${ScheduleList} />
     <h3>Add an entry</h3>
     <${AddEntry} />

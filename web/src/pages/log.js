@@ -11,7 +11,7 @@ import { useHint } from '../state/loading.js';
 import { whyNotForward } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
 import { node } from '../state/node.js';
-import { hrefOf, route } from '../state/page.js';
+import { hrefOf, replaceRoute, route } from '../state/page.js';
 import { watchPeers, withNames } from '../state/peers.js';
 import { ask, Badge, Button, CopyButton, Field } from '../components/controls.js';
 import { SearchField } from '../components/key_list.js';
@@ -24,6 +24,7 @@ const levels = [['', 'All levels'], ['info', 'Info and above'], ['warn', 'Warnin
 /** @type {Record<string, string>} */
 const tones = { warn: 'warn', error: 'bad' };
 const mostOffline = 5; // whose shipped lines are read; each request may take seconds
+const everyNode = '*'; // in the address
 const removed = '?'; // the choice that asks for a name
 const timeFormat = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric',
   hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
@@ -99,29 +100,31 @@ function Shipping() {
         namesOf(data.holders)}.${data.dropped_lines > 0 && ` It has dropped ${count(data.dropped_lines, 'line')}.`}</p>`}`;
 }
 
-/** "#/logs/TEXT" is a search, and "#/logs/of/NODE" the log of one node. */
+/**
+ * "#/logs/TEXT" is a search. Otherwise the address has pairs, as in "#/logs/of/NODE/level/warn".
+ * @type {() => Partial<Filter & { of: string }>}
+ */
 function readAddress() {
-  const [first = '', of] = route.value.parts;
-  return of ? { search: '', of } : { search: first, of: null };
+  const { parts } = route.value;
+  return parts.length < 2 ? { text: parts[0] }
+    : Object.fromEntries(parts.flatMap((name, i) => (i % 2 ? [] : [[name, parts[i + 1]]])));
 }
+
+/** The address holds the filters, so that a reload keeps them. @type {(name: string) => (value: string) => void} */
+const setFilter = (name) => (value) =>
+  replaceRoute('logs', ...Object.entries({ ...readAddress(), [name]: value }).filter(([, it]) => it).flat());
 
 export function Log() {
   useEffect(watchMachines, []);
   useEffect(watchPeers, []); // their names
-  const { search, of } = readAddress();
-  const [choice, setChoice] = useState(of);
-  const [level, setLevel] = useState('');
-  const [subject, setSubject] = useState('');
-  const [text, setText] = useState(search);
+  const { of, level = '', subject = '', text = '' } = readAddress();
   const [isPaused, setPaused] = useState(false);
-  useEffect(() => setText(search), [search]);
-  useEffect(() => setChoice(of), [of]);
 
   const all = knownNodes();
   const whyOnlySelf = all.length > 1 ? whyNotForward() : '';
   const allowed = whyOnlySelf ? all.filter((it) => it.self) : all;
   // The page of another node starts with the log of that node.
-  const chosen = choice ?? (machine && (node.value?.id ?? all.find((it) => it.name === machine)?.id ?? machine));
+  const chosen = of === everyNode ? '' : of ?? (machine && (node.value?.id ?? all.find((it) => it.name === machine)?.id ?? machine));
   /** A chosen node that is not a member. @type {typeof all} */
   const former = chosen && machines.value && !whyOnlySelf && !all.some((it) => it.id === chosen)
     ? [{ id: chosen, name: chosen, self: false }] : [];
@@ -133,7 +136,7 @@ export function Log() {
   const asked = [...online, ...held];
   const reader = useLogs({ level, subject, text: text.trim() }, chosen, asked.map((it) => it.id), isPaused);
   /** @param {string} name */
-  const choose = (name) => setChoice(all.find((it) => it.name === name)?.id ?? name);
+  const choose = (name) => setFilter('of')(all.find((it) => it.name === name)?.id ?? (name || (machine && everyNode)));
 
   const shipped = held.flatMap((it) => reader.sources.get(it.id)?.shipped ?? []);
   const failed = asked.filter((it) => reader.sources.get(it.id)?.error);
@@ -154,29 +157,35 @@ export function Log() {
   // Most responses contain no new line, and 500 rows are too many to render for each response.
   const lines = useMemo(() => html`<${Lines} lines=${reader.lines} names=${names} />`, [reader.lines]);
   const isLoading = !wanted.length || unread > 0;
+  const [one] = chosen ? wanted : [];
+  const isOffline = offline.includes(one);
+  const forwardTo = one && !one.self && !isOffline ? one.id : '';
+  const reported = visible((one ?? node.value)?.name);
 
   return html`
     <${Page} title="Logs" about="The latest lines of each node, newest first." actions=${html`
       <${Button} href=${hrefOf('events')}>Events<//>
-      <${Button} icon="download" href=${routes.diag({ download: 'firn-report.json' })} download="firn-report.json"
-        title="Diagnostics for a bug report, without passwords or keys">Save a report<//>
+      <${Button} icon="download" href=${one ? routes.diagOf(forwardTo) : routes.diag()}
+        download=${`firn-${reported}.json`} why=${isOffline && `${reported} is offline.`}
+        title=${`Diagnostics of ${reported} for a bug report, without passwords or keys`}>Save a report<//>
       <${Button} icon=${isPaused ? 'play' : 'pause'} onClick=${() => setPaused(!isPaused)}>${
         isPaused ? 'Resume' : 'Pause'}<//>`}>
       <${Card} className="logs" actions=${html`
         <${SearchField} label="Search the logs" placeholder="Text or request id" maxlength="66"
-          value=${text} onText=${setText} />
+          value=${text} onText=${setFilter('text')} />
         <${Choice} label="Node" value=${chosen}
           onText=${async (/** @type {string} */ id) => choose(id === removed ? (await askForName())?.name.trim() ?? chosen : id)}
           options=${[['', 'All nodes'], ...[...allowed, ...former].map((it) => [it.id, names.get(it.id)]),
             ...whyNotForward() ? [] : [[removed, 'A removed node…']]]} />
-        <${Choice} label="Level" value=${level} onText=${setLevel} options=${levels} />
-        <${Choice} label="Subject" value=${subject} onText=${setSubject}
+        <${Choice} label="Level" value=${level} onText=${setFilter('level')} options=${levels} />
+        <${Choice} label="Subject" value=${subject} onText=${setFilter('subject')}
           options=${[['', 'All subjects'], ...[...subjects].filter(Boolean).sort().map((it) => [it])]} />
         <span class="spring"></span>
         ${unread > 0 ? html`<${Badge} tone="busy">Reading ${count(unread, 'node')}<//>`
           : isPaused ? html`<${Badge} tone="warn">Paused<//>`
           : online.length > 0 && html`<${Badge} tone="good">Live${roundS > 2 && `, each node every ${roundS} s`}<//>`}
-        <${CopyButton} text=${curl('GET', routes.logs({ level, subject, text }))} what="Curl command" label="curl" />`}>
+        <${CopyButton} text=${curl('GET', routes.logsOf(forwardTo, { level, subject, text, node: isOffline ? chosen : '', all: wanted.length > 1 ? 'true' : '' }))}
+          what="Curl command" label="curl" />`}>
         ${notes.length > 0 && html`<p class="note warn" role="status">${notes.join(' ')}</p>`}
         ${shipped.map((it) => html`<p class="hint" key=${it.id}><${ShippedText} of=${it} /></p>`)}
         ${wanted.some((it) => it.id === node.value?.id) && html`<${Shipping} />`}

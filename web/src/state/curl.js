@@ -37,7 +37,7 @@ const pin = () => (certificateOwner.value === 'node' ? fingerprint.value : '');
 
 /** Requests to other nodes need a login even where this node needs none. @param {string} path */
 export const needsToken = (path) => session.value?.kind !== 'local' ||
-  /^(api\/v1\/(nodes\/|services\/[^/]+\/call\/)|prometheus\/metrics\/)/.test(path);
+  /^(api\/v1\/(nodes\/|services\/[^/]+\/call\/|logs\?(.*&)?all=)|prometheus\/metrics\/)/.test(path);
 
 /**
  * `path` is relative to the page, and `body` is sent as JSON.

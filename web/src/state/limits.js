@@ -1,10 +1,11 @@
 // The speed limits and their weekly schedule.
 import { signal } from '@preact/signals';
-import { asProblem, call, callVersion } from '../api/client.js';
+import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { poll } from './loading.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
+/** @import { Guard } from './conflicts.js' */
 
 /** @type {Signal<Rest.Limits | null>} */
 export const limits = signal(null); // null until loaded
@@ -25,10 +26,10 @@ const polled = poll(load, 5000);
 export const loadLimits = polled.now;
 export const watchLimits = polled.watch;
 
-/** @param {Rest.LimitsPatch} patch */
-export async function patchLimits(patch) {
+/** @type {(patch: Rest.LimitsPatch, condition?: Record<string, string>) => Promise<void>} */
+export async function patchLimits(patch, condition) {
   try {
-    limits.value = await call('PATCH', routes.limits(), patch);
+    limits.value = await call('PATCH', routes.limits(), patch, condition);
   } catch (error) {
     loadLimits();
     throw error;
@@ -41,13 +42,10 @@ export async function patchLimits(patch) {
 export const schedule = signal(null);
 /** @type {Signal<Problem | null>} */
 export const scheduleProblem = signal(null);
-let version = '';
 
 export async function loadSchedule() {
   try {
-    const answer = await callVersion('GET', routes.schedules());
-    version = answer.version;
-    schedule.value = answer.json.items;
+    schedule.value = (await call('GET', routes.schedules())).items;
     scheduleProblem.value = null;
   } catch (error) {
     scheduleProblem.value = asProblem(error);
@@ -55,19 +53,13 @@ export async function loadSchedule() {
 }
 
 /**
- * Replaces all entries. It fails when another client has changed them since they
- * were read. After any failure, they are read again.
- * @param {Rest.ScheduleEntry[]} items
+ * Applies `edit` to the node's current entries, so that another client's entries stay. It is a conflict if
+ * `describe` gives another text for them than for the shown entries.
+ * @type {(guard: Guard, edit: (items: Rest.ScheduleEntry[]) => unknown[],
+ *   describe?: (items: Rest.ScheduleEntry[]) => string) => Promise<unknown>}
  */
-export async function putSchedule(items) {
-  try {
-    const answer =
-      await callVersion('PUT', routes.schedules(), { items }, version);
-    version = answer.version;
-    schedule.value = answer.json.items;
-  } catch (error) {
-    await loadSchedule();
-    throw error;
-  }
-  loadLimits();
-}
+export const editSchedule = (guard, edit, describe = () => 'A schedule') => guard({
+  what: 'The schedule', shown: { items: schedule.value ?? [] }, read: routes.schedules(),
+  describe: ({ items }) => describe(items),
+  write: (condition, current) => call('PUT', routes.schedules(), { items: edit(current?.items ?? []) }, condition),
+}).finally(() => Promise.all([loadSchedule(), loadLimits()]));

@@ -96,6 +96,12 @@ export function go(page, ...parts) {
   if (!confirmDiscard.value) showRoute(); // "hashchange" comes later, and the caller may delete the old id
 }
 
+/** As go(), without an entry in the browser's history. @type {typeof go} */
+export function replaceRoute(page, ...parts) {
+  history.replaceState(null, '', hrefOf(page, ...parts));
+  showRoute();
+}
+
 // ---- settings ---------------------------------------------------------------
 
 /**

@@ -40,11 +40,3 @@ export function useSettings() {
     reload: () => Promise.all([own.reload(), shared.reload()]),
   };
 }
-
-/**
- * `label` is '' for all nodes, and a null `value` removes the shared value. Resolves with true if
- * the change needs a restart.
- * @type {(name: string, label: string, value: string | null) => Promise<boolean>}
- */
-export const changeSetting = async (name, label, value) => (await call('PATCH', routes.sharedSettings(),
-  { label: label || null, values: { [name]: value } })).at_start.length > 0;
