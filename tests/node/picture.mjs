@@ -27,6 +27,7 @@ const { values: options } = parseArgs({
     size: { type: 'string', default: '12' },
     out: { type: 'string' },
     'no-cluster': { type: 'boolean' },
+    'long-names': { type: 'boolean' },
     replay: { type: 'boolean' },
   },
 });
@@ -70,7 +71,7 @@ const record = (nodes, prefix, address, readFacts) => scoped(async (scope) => {
 
 /** Appends the prefix of each scene that has succeeded to `prefixes`. */
 const recordScenes = (count, prefixes) => scoped(async (scope) => {
-  const nodes = await (options['no-cluster'] ? startNeighbours : startCluster)(scope, count);
+  const nodes = await (options['no-cluster'] ? startNeighbours : startCluster)(scope, count, options['long-names']);
   for (const name of scenesFor(count)) {
     const prefix = prefixOf(count, name);
     console.error(`arranging ${prefix}`);

@@ -27,10 +27,11 @@ const untilSlowly = (what, check, ms = STEP_MS) => until(what, async () => await
 const membersOf = async (node) => (await node.api('GET', '/nodes')).items;
 
 /** Up to five nodes are full members without a site. A larger cluster has three, and consumers at two or three sites. */
-function planNodes(count) {
+function planNodes(count, hasLongNames) {
   const sites = SITES.slice(0, count < 30 ? 2 : 3);
   return Array.from({ length: count }, (_, i) => ({
-    name: MEMBERS[i] ?? `hv${i - 2}`, ip: `127.0.${1 + Math.floor(i / 250)}.${1 + (i % 250)}`, isConsumer: count >= 6 && i >= 3,
+    name: hasLongNames ? `hypervisor-fra1-rack12-${String(i + 1).padStart(2, '0')}` : MEMBERS[i] ?? `hv${i - 2}`,
+    ip: `127.0.${1 + Math.floor(i / 250)}.${1 + (i % 250)}`, isConsumer: count >= 6 && i >= 3,
     site: count < 6 ? null : sites[i < 3 ? i % sites.length : Math.floor((i - 3) * sites.length / (count - 3))],
   }));
 }
@@ -47,8 +48,8 @@ async function startNode(scope, plan, count, invitation) {
 }
 
 /** Returns the nodes, each with `name`, `site` and `isConsumer`. */
-export async function startCluster(scope, count) {
-  const plans = planNodes(count);
+export async function startCluster(scope, count, hasLongNames) {
+  const plans = planNodes(count, hasLongNames);
   const first = await startNode(scope, plans[0], count);
   const nodes = [first];
   await first.api('POST', '/cluster', { json: { name: 'production' } });
@@ -64,8 +65,9 @@ export async function startCluster(scope, count) {
 }
 
 /** As startCluster(), for the nodes of a newcomer. */
-export async function startNeighbours(scope, count) {
-  const nodes = await Promise.all(planNodes(count).map((plan) => startNode(scope, { ...plan, isConsumer: false, site: null }, count)));
+export async function startNeighbours(scope, count, hasLongNames) {
+  const nodes = await Promise.all(planNodes(count, hasLongNames).map((plan) =>
+    startNode(scope, { ...plan, isConsumer: false, site: null }, count)));
   for (const node of nodes.slice(1)) await nodes[0].connect(node.peer);
   await untilSlowly('all nodes are linked', async () => (await nodes[0].topology()).links.length >= Math.min(15, count * (count - 1) / 2));
   return nodes;

@@ -1,7 +1,7 @@
 // The SVG elements of the map. They are functions and not components, because a map has hundreds of them.
 import { html } from 'htm/preact';
 import { clamp, moved, pathOf, pointsOf } from '../../lib/map/geometry.js';
-import { lineHeight, shortened } from '../../lib/map/labels.js';
+import { lineHeight, shortName } from '../../lib/map/labels.js';
 import { arcOf } from '../../lib/map/layout.js';
 import { pathsByKind, radialLetters } from '../../lib/map/scene.js';
 /** @import { Layout, Place, Sector } from '../../lib/map/layout.js' */
@@ -58,12 +58,12 @@ export const nodeMark = (node, shape, link) => html`
     transform=${shape.barWidth ? undefined : `translate(${shape.x} ${shape.y})`} ...${link}>
     ${link && html`<title>${node.description}</title>`}${shape.barWidth ? bar(node, shape) : disc(node, shape.radius)}<//>`;
 
-/** @type {(place: Place) => unknown} */
-export function radialName(place) {
+/** @type {(layout: Layout, place: Place) => unknown} */
+export function radialName(layout, place) {
   const { x, y, angle } = moved(place, place.angle, place.radius + 12);
   const isLeft = Math.cos(angle) < 0;
   return html`<text class="map-radial" text-anchor=${isLeft ? 'end' : 'start'}
-    transform=${`translate(${x} ${y}) rotate(${degrees(angle) + (isLeft ? 180 : 0)})`}>${shortened(place.name, radialLetters)}</text>`;
+    transform=${`translate(${x} ${y}) rotate(${degrees(angle) + (isLeft ? 180 : 0)})`}>${shortName(layout, place.name, radialLetters)}</text>`;
 }
 
 /** @type {(layout: Layout, sector: Sector) => unknown} */

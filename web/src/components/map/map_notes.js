@@ -7,7 +7,7 @@ import { placeOf } from '../../lib/map/scene.js';
 import { useFew } from '../lists.js';
 import { nodeMark } from './map_marks.js';
 /** @import { Flow } from '../../lib/map/flows.js' */
-/** @import { Input, Strokes } from '../../lib/map/scene.js' */
+/** @import { ClusterStrokes, Input } from '../../lib/map/scene.js' */
 /** @import { Look } from './map_marks.js' */
 
 const mostRows = 6;
@@ -56,9 +56,9 @@ const arrowSign = (kind, width) => html`
 
 /**
  * Explains only what the map shows now. `quantity` names the image or configuration, and is '' for the disks.
- * @param {{ input: Input, strokes: Strokes & { isThinned: boolean }, quantity: string }} props
+ * @param {{ input: Input, strokes: ClusterStrokes, quantity: string }} props
  */
-export function Legend({ input, strokes: { lines, arrows, isThinned }, quantity }) {
+export function Legend({ input, strokes: { lines, arrows, isThinned, isStar }, quantity }) {
   const { layout, nodes } = input;
   const all = layout.hasCards ? [] : [...nodes.values()]; // a card explains itself
   /** @type {(some: typeof all) => boolean} */
@@ -80,6 +80,7 @@ export function Legend({ input, strokes: { lines, arrows, isThinned }, quantity 
         entry(html`<path class=${`map-link ${kind}`} d="M1 9H26" />`, linkText(input, kind, lines.filter((it) => it.kind === kind).length)))}
       ${quantity && html`<li>The ${layout.hasCards ? 'cards' : isBar ? 'bars' : 'rings'} show ${quantity}.</li>`}
       ${input.totals?.some((it) => nodes.has(it.id) && it.in + it.out) && html`<li>The totals are this node’s, since its start.</li>`}
+      ${isStar && html`<li>Select another node to see its links.</li>`}
       ${layout.isSummed && html`<li>Select a site or a node for its details.</li>`}
     </ul>`;
 }

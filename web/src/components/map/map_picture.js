@@ -10,7 +10,7 @@ import { NodeCards } from './map_cards.js';
 import { arrowMarks, captionMark, keyOf, lineMarks, motionMarks, nodeMark, radialName, sectorMark } from './map_marks.js';
 /** @import { Layout } from '../../lib/map/layout.js' */
 /** @import { MapNode } from '../../lib/map/model.js' */
-/** @import { Arrow, Input, Strokes } from '../../lib/map/scene.js' */
+/** @import { Arrow, ClusterStrokes, Input, Strokes } from '../../lib/map/scene.js' */
 
 const restMs = 30; // a pointer that only crosses the map must not make it flicker
 const mostRelayed = 6; // links whose nodes are named
@@ -60,7 +60,7 @@ function labelLayer(input, strokes) {
   const captions = captionsOf(input, strokes, input.links.filter((it) => it.kind === 'relayed').slice(0, mostRelayed).flatMap((it) => [it.from, it.to]));
   return html`
     <svg class="map-labels" aria-hidden="true" viewBox=${viewOf(layout)}>
-      ${[...layout.places.values()].filter((it) => hasRadialName(layout, it) && !nodeOf(input, it.id).tone).map(radialName)}
+      ${[...layout.places.values()].filter((it) => hasRadialName(layout, it) && !nodeOf(input, it.id).tone).map((it) => radialName(layout, it))}
       ${captions.map(captionMark)}</svg>
     ${layout.canOpen && captions.map(({ site, x, y, width, height }) => site != null && html`
       <button key=${site} type="button" data-site=${site} aria-label=${`Site ${siteName(site)}`} aria-expanded=${site === layout.openSite}
@@ -91,15 +91,18 @@ function flowLayer({ layout, measure }, arrow) {
 
 /**
  * `found` has the results of a search, and is null without one.
- * @param {{ input: Input, strokes: Strokes, selected: string, found: string[] | null, onSite: (site: string) => void }} props
+ * @param {{ input: Input, strokes: ClusterStrokes, selected: string, found: string[] | null, onSite: (site: string) => void }} props
  */
 export function MapPicture({ input, strokes, selected, found, onSite }) {
   const [pointed, setPointed] = useState(''); // the id of a node, or the key of an arrow
   const timer = useRef(0);
+  const isTouch = useRef(false); // Safari reports each click as one of a mouse
   useLayoutEffect(() => setPointed(''), [selected]);
   /** @param {PointerEvent} event */
-  const point = ({ target, currentTarget, clientX, clientY }) => {
+  const point = ({ target, currentTarget, clientX, clientY, pointerType }) => {
     clearTimeout(timer.current);
+    isTouch.current = pointerType === 'touch';
+    if (isTouch.current) return;
     timer.current = setTimeout(() => {
       const id = /** @type {Element} */ (target).closest('a')?.dataset.id;
       const frame = /** @type {Element} */ (currentTarget).getBoundingClientRect();
@@ -108,15 +111,23 @@ export function MapPicture({ input, strokes, selected, found, onSite }) {
       setPointed(near ? keyOf(near) : id ?? '');
     }, restMs);
   };
-  const leave = () => {
+  /** A finger leaves the map after each tap. @param {PointerEvent} event */
+  const leave = ({ pointerType }) => {
+    if (pointerType === 'touch') return;
     clearTimeout(timer.current);
     setPointed('');
   };
   /** @param {{ target: SVGElement }} event */
   const enter = ({ target }) => target.matches('a:focus-visible') && setPointed(target.dataset.id ?? '');
-  /** @param {Event} event */
-  const click = ({ target }) => {
-    const { site } = /** @type {HTMLElement} */ (target).dataset;
+  /** @param {MouseEvent} event */
+  const click = (event) => {
+    const target = /** @type {HTMLElement} */ (event.target);
+    const [{ site }, id = ''] = [target.dataset, target.closest('a')?.dataset.id];
+    // On a phone, the details of a node cover the map. So the first tap shows its links, and the second opens it.
+    if (isTouch.current && event.detail && strokes.isStar && id !== pointed) {
+      event.preventDefault();
+      setPointed(id);
+    }
     if (site != null && input.layout.canOpen) onSite(site);
   };
 
@@ -132,7 +143,7 @@ export function MapPicture({ input, strokes, selected, found, onSite }) {
   return html`
     <div class=${`map-layers ${isLarge ? 'large' : hasCards ? 'small' : ''} ${canOpen ? 'can-open' : ''} ${focus || found ? 'dimmed' : ''}`}
       style=${{ aspectRatio: `${width} / ${height}` }}
-      onPointerMove=${point} onPointerLeave=${leave} onFocusIn=${enter} onFocusOut=${leave} onClick=${click}>
+      onPointerDown=${point} onPointerMove=${point} onPointerLeave=${leave} onFocusIn=${enter} onFocusOut=${leave} onClick=${click}>
       ${lower}${marks || html`<${NodeCards} input=${input} raised=${inFocus?.ids} chosen=${focus} onKeyDown=${stepFocus} />`}${labels}
       ${inFocus && focusLayer(input, inFocus, focus)}
       ${arrow && flowLayer(input, arrow)}

@@ -12,11 +12,20 @@ export const lineHeight = 15;
 const margin = 20;
 const mostLetters = 26;
 
-/** Names mostly differ at their ends. @type {(text: string, most?: number) => string} */
-export function shortened(text, most = mostLetters) {
+/**
+ * Replaces a part of a long text with "…": its middle, or else the nearest part without which it still differs from all `others`.
+ * @type {(text: string, most?: number, others?: string[]) => string}
+ */
+export function shortened(text, most = mostLetters, others = []) {
   const letters = [...text];
-  return letters.length > most ? `${letters.slice(0, most / 2 - 1).join('')}…${letters.slice(-most / 2).join('')}` : text;
+  if (letters.length <= most) return text;
+  const ends = Array.from({ length: most }, (_, i) => i).sort((a, b) => Math.abs(a + 1 - most / 2) - Math.abs(b + 1 - most / 2))
+    .map((i) => [letters.slice(0, i).join(''), letters.slice(letters.length - most + 1 + i).join('')]);
+  return (ends.find(([start, end]) => !others.some((it) => it !== text && it.startsWith(start) && it.endsWith(end))) ?? ends[0]).join('…');
 }
+
+/** @type {(layout: Layout, name: string, most?: number) => string} */
+export const shortName = ({ places }, name, most) => shortened(name, most, [...places.values()].map((it) => it.name));
 
 /** The common area. @type {(a: Box, b: Box) => number} */
 export const overlap = (a, b) => Math.max(0, (a.width + b.width) / 2 - Math.abs(a.x - b.x)) *

@@ -4,7 +4,7 @@ import { siteName } from '../graph.js';
 import { totalTexts } from './card_facts.js';
 import { mainSources, sumBy } from './flows.js';
 import { along, arrowOf, clamp, distance, distanceTo, mix, moved, pathOf } from './geometry.js';
-import { aroundNode, aroundSector, boxOf, labeller, lineHeight, onCurve, shortened } from './labels.js';
+import { aroundNode, aroundSector, boxOf, labeller, lineHeight, onCurve, shortened, shortName } from './labels.js';
 import { arcOf } from './layout.js';
 import { fanRoute, middleOf, nodeRoute, siteRoute, spoke, trunk } from './routes.js';
 /** @import { Total } from './card_facts.js' */
@@ -22,6 +22,10 @@ import { fanRoute, middleOf, nodeRoute, siteRoute, spoke, trunk } from './routes
 /** @typedef {Pick<MapLink, 'kind' | 'text'> & { curve: Curve, from?: string, to?: string }} Line a bundle has no ends */
 /** @typedef {Flow & { curve: Curve, width: number, shaft: string, head: string, isSum: boolean, ends: string, rate: string }} Arrow */
 /** @typedef {{ lines: Line[], arrows: Arrow[] }} Strokes */
+/**
+ * `isThinned`: some flows have no arrow. `isStar`: the idle links between other nodes appear only on selection.
+ * @typedef {Strokes & { isThinned: boolean, isStar?: boolean }} ClusterStrokes
+ */
 /** @typedef {Label & { kind: string, place?: Place, site?: string }} Caption `kind` has its CSS classes */
 
 const arrowBudget = 36; // with more flows, each node has arrows only from its main sources
@@ -31,11 +35,14 @@ const mostNamed = 40;
 const leastFed = 8; // the main source of so many nodes has a name, also among bars
 const mostRated = 6; // arrows that show their rate
 const mostSparse = 7; // up to so many nodes, labels also avoid idle links
-const mostTimed = 4; // up to so many nodes, the links between other nodes show their round-trip time
+const mostMeshed = 3; // up to so many cards, all links are drawn
 export const radialLetters = 12;
 
 /** @type {(layout: Layout, id: string) => Place} */
 export const placeOf = (layout, id) => /** @type {Place} */ (layout.places.get(id));
+
+/** @type {(it: { from: string, to: string }, id: string) => boolean} */
+const touches = ({ from, to }, id) => from === id || to === id;
 
 /** The bars of an open site have names that point outwards. @type {(layout: Layout, place: Place) => boolean} */
 export const hasRadialName = (layout, place) =>
@@ -104,9 +111,24 @@ function siteArrows(input) {
   });
 }
 
-/** `isThinned`: some flows have no arrow. @type {(input: Input) => Strokes & { isThinned: boolean }} */
+/**
+ * The links and flows of this node, the main source of each other node, and the links with a flaw.
+ * An offline node has lost all its links, so one stands for them.
+ * @type {(input: Input, own: string) => ClusterStrokes}
+ */
+function starStrokes(input, own) {
+  const { layout, nodes, links, flows } = input;
+  const drawn = links.filter((it) => touches(it, own) || (it.kind !== 'direct' && [it.from, it.to].every((id) => nodes.get(id)?.kind !== 'offline')));
+  const main = flows.filter((it) => touches(it, own) || it === flows.find(({ to }) => to === it.to));
+  return { lines: drawn.map((it) => lineOf(layout, it)), arrows: nodeArrows(input, main, layout.isNarrow ? 3.5 : 5),
+    isThinned: main.length < flows.length, isStar: true };
+}
+
+/** @type {(input: Input) => ClusterStrokes} */
 export function clusterStrokes(input) {
-  const { layout, links, flows } = input;
+  const { layout, nodes, links, flows } = input;
+  const own = layout.hasCards && nodes.size > mostMeshed && [...nodes.values()].find((it) => it.isOwn);
+  if (own) return starStrokes(input, own.id);
   const { isLarge, isSummed, openSite } = layout;
   const single = flows.filter(({ from, to }) => {
     const { site } = placeOf(layout, to);
@@ -125,9 +147,7 @@ export function clusterStrokes(input) {
 
 /** The links and flows of one node. `ids` has the node, and then its partners. @type {(input: Input, id: string) => Strokes & { ids: string[] }} */
 export function nodeStrokes(input, id) {
-  /** @type {(it: { from: string, to: string }) => boolean} */
-  const isOwn = ({ from, to }) => from === id || to === id;
-  const [links, flows] = [input.links.filter(isOwn), input.flows.filter(isOwn)];
+  const [links, flows] = [input.links.filter((it) => touches(it, id)), input.flows.filter((it) => touches(it, id))];
   return {
     lines: links.map((it) => lineOf(input.layout, it)), arrows: nodeArrows({ ...input, links }, flows, 5),
     ids: [...new Set([id, ...[...flows, ...links].flatMap((it) => [it.from, it.to])])],
@@ -155,9 +175,9 @@ const padding = 8; // around the text of a label between cards
 
 /**
  * One label for each pair of cards: its flaw, its rates or else its round-trip time, and the totals of this node.
- * @type {(input: Input, strokes: Strokes, isFocus: boolean) => Caption[]}
+ * @type {(input: Input, strokes: Strokes) => Caption[]}
  */
-function cardCaptions({ layout, nodes, totals, measure }, { lines, arrows }, isFocus) {
+function cardCaptions({ layout, nodes, totals, measure }, { lines, arrows }) {
   /** @type {(it: { from?: string, to?: string }) => string} */
   const pairOf = ({ from, to }) => [from, to].sort().join();
   const all = [...arrows, ...lines];
@@ -168,9 +188,8 @@ function cardCaptions({ layout, nodes, totals, measure }, { lines, arrows }, isF
     const [{ from = '', to = '', curve }] = [...line ? [line] : [], ...flows];
     const peer = nodes.get(from)?.isOwn ? to : nodes.get(to)?.isOwn && from;
     const flaw = line?.kind !== 'direct' && line?.text;
-    const isTimed = !flows.length && (isFocus || (layout.isColumn ? nodes.size < mostTimed : peer || nodes.size <= mostTimed));
-    const texts = [flaw || (isTimed && line?.text),
-      ...flows.map((it) => (flows.length > 1 && !layout.isColumn ? `${it.rate} to ${shortened(placeOf(layout, it.to).name, radialLetters)}` : it.rate)),
+    const texts = [flaw || (!flows.length && line?.text),
+      ...flows.map((it) => (flows.length > 1 && !layout.isColumn ? `${it.rate} to ${shortName(layout, placeOf(layout, it.to).name, radialLetters)}` : it.rate)),
       ...totalTexts(totals?.find(({ id }) => id === peer && !layout.isColumn))].filter((it) => typeof it === 'string' && it);
     return { texts: /** @type {string[]} */ (texts), curve, own: [...line?.curve ?? [], ...flows.flatMap((it) => it.curve)],
       kind: flaw ? (line?.kind === 'lost' ? 'bad' : 'warn') : flows.length ? 'rate' : 'delay' };
@@ -191,7 +210,7 @@ function cardCaptions({ layout, nodes, totals, measure }, { lines, arrows }, isF
  */
 export function captionsOf(input, { lines, arrows }, ids, isFocus = false) {
   const { layout, nodes, measure } = input;
-  if (layout.hasCards) return cardCaptions(input, { lines, arrows }, isFocus);
+  if (layout.hasCards) return cardCaptions(input, { lines, arrows });
   const places = isFocus ? ids.map((id) => placeOf(layout, id)) : [...layout.places.values()];
   const radial = isFocus ? [] : places.filter((it) => hasRadialName(layout, it));
   const marked = lines.filter((it) => it.kind !== 'direct');
@@ -217,10 +236,10 @@ export function captionsOf(input, { lines, arrows }, ids, isFocus = false) {
     if (place.barWidth && (i >= mostNamed || (!tone && radial.includes(place)))) continue;
     const anchors = aroundNode(place);
     // On a large map, the arrows of one node run too close together to carry their rates.
-    const rates = isFocus && layout.isLarge && i ? arrows.filter((it) => it.from === id || it.to === id) : [];
+    const rates = isFocus && layout.isLarge && i ? arrows.filter((it) => touches(it, id)) : [];
     const details = [shortened(note), ...rates.map((it) => `${it.from === id ? 'sends' : 'receives'} ${it.rate}`)].filter(Boolean);
-    add((details.length > 0 && put([shortened(name), ...details], anchors, { owner: place })) ||
-      put([shortened(name)], anchors, { owner: place, isRequired: !layout.isLarge }), { kind: `name ${tone}`, place });
+    add((details.length > 0 && put([shortName(layout, name), ...details], anchors, { owner: place })) ||
+      put([shortName(layout, name)], anchors, { owner: place, isRequired: !layout.isLarge }), { kind: `name ${tone}`, place });
   }
   for (const sector of isFocus ? [] : layout.sectors.filter((it) => it.name || layout.sectors.length > 1))
     add(put([shortened(siteName(sector.name)), layout.isLarge ? count(sector.size, 'node') : 'site'].slice(0, sector.name && !(layout.isNarrow && layout.isLarge) ? 2 : 1),
