@@ -17,7 +17,7 @@ const VIEWS = [['light', FIRST_SCREEN, 'light'], ['dark', FIRST_SCREEN, 'dark'],
 // The routes that Overview and Nodes read, with the most volatile first.
 const PATHS = ['/topology', ROLLOUT, '/nodes', '/rollouts', '/images/web/42', '/images/web/42/placement', '/images', '/configs',
   '/node', '/peers', '/session', '/transfers', '/findings', '/storage', '/events', '/events?wait=0', '/files', '/discovery',
-  '/transfers/stats', '/transfers?direction=upload&limit=50'];
+  '/transfers/stats', '/transfers?direction=upload&limit=50', '/files?here=true&limit=12&sort=added&order=desc'];
 
 const { values: options } = parseArgs({
   options: {

@@ -6,7 +6,7 @@ import { newGraph, updateGraph } from '../../../web/src/lib/graph.js';
 import { cardOf } from '../../../web/src/lib/map/card_facts.js';
 import { flowsOf, mainSources, smoothed, totalOf, trafficText } from '../../../web/src/lib/map/flows.js';
 import { along, distance, distanceTo } from '../../../web/src/lib/map/geometry.js';
-import { boxOf, overlap } from '../../../web/src/lib/map/labels.js';
+import { boxOf, overlap, shortened } from '../../../web/src/lib/map/labels.js';
 import { layOut } from '../../../web/src/lib/map/layout.js';
 import { mapLinks, mapNode } from '../../../web/src/lib/map/model.js';
 import { arrowAt, captionsOf, clusterStrokes, nodeStrokes } from '../../../web/src/lib/map/scene.js';
@@ -73,8 +73,8 @@ test('up to six nodes are cards that fill the map, and no line crosses a card', 
 
       const links = pairsOf([...nodes.keys()]).map(([from, to]) => ({ from, to, kind: 'direct', text: '1.0 ms' }));
       const flows = links.flatMap(({ from, to }) => [{ from, to, bps: 9 }, { from: to, to: from, bps: 9 }]);
-      const { lines, arrows } = clusterStrokes({ layout, nodes, links, flows, inBits: false });
-      for (const { curve, from, to } of [...lines, ...arrows]) {
+      const all = [...nodes.keys()].map((id) => nodeStrokes({ layout, nodes, links, flows, inBits: false }, id));
+      for (const { curve, from, to } of all.flatMap(({ lines, arrows }) => [...lines, ...arrows])) {
         assert.ok(curve.every((point) => isIn(point, frame, 0) && !cards.some((card) => isIn(point, card, -4))), what);
         assert.ok(isIn(curve[0], boxOf(layout.places.get(from)), 4) && isIn(curve.at(-1), boxOf(layout.places.get(to)), 4), what);
       }
@@ -94,6 +94,36 @@ test('each link of this node shows its totals, while idle and in a transfer', ()
       peers.map((_, i) => [isBusy ? '1000 B/s' : '1.0 ms', `sent ${100 + i} B`, ...i ? ['received 2.00 KiB'] : []]), `${length} ${own} ${isBusy}`);
     assert.ok(pairsOf([...captions, ...[...input.layout.places.values()].map(boxOf)]).every(([a, b]) => !overlap(a, b)));
   }
+});
+
+test('among four to six cards, the links between other nodes are drawn only for a flaw, a main source or a selection', () => {
+  const inputFor = (ids) => {
+    const nodes = new Map([...ids].map((id) => [id, { id, name: id, site: '', role: null, isOwn: id === 'b', kind: id === 'f' ? 'offline' : 'online' }]));
+    const kinds = { ca: 'relayed', dc: 'lost', ea: 'poor' };
+    return { nodes, layout: layOut([...nodes.values()], 740), flows: [], inBits: false,
+      links: pairsOf([...ids]).map(([from, to]) => ({ from, to, kind: from === 'f' ? 'lost' : kinds[from + to] ?? 'direct', text: '' })) };
+  };
+  const ends = (list) => list.map((it) => it.from + it.to).sort().join(' ');
+  assert.equal(ends(clusterStrokes(inputFor('bde')).lines), 'db eb ed');
+  assert.equal(ends(clusterStrokes(inputFor('bdeg')).lines), 'db eb gb');
+  const input = inputFor('abcdef');
+  input.flows = ['de', 'ae', 'be', 'eb', 'cb', 'ac'].map(([from, to], i) => ({ from, to, bps: 9 - i }));
+  const { lines, arrows, isThinned } = clusterStrokes(input);
+  assert.deepEqual([ends(lines), ends(arrows), isThinned], ['ba ca cb db dc ea eb fb', 'ac be cb de eb', true]);
+  const selected = nodeStrokes(input, 'e');
+  assert.deepEqual([ends(selected.lines), ends(selected.arrows)], ['ea eb ec ed fe', 'ae be de eb']);
+});
+
+test('shortened names still differ, wherever their difference is', () => {
+  const names = ['hypervisor-fra1-rack12-03', 'hypervisor-fra1-rack12-04', 'hypervisor-ams1-rack12-03', 'storagebox-fra1-rack12-03'];
+  for (const most of [12, 16, 20]) {
+    const short = names.map((it) => shortened(it, most, names));
+    assert.equal(new Set(short).size, names.length, `${short}`);
+    assert.ok(short.every((it) => it.length <= most), `${short}`);
+  }
+  assert.equal(shortened(names[0], 12), 'hyper…12-03');
+  assert.equal(shortened(names[0], 12, names), 'hyp…fra…-03');
+  assert.equal(shortened(names[0], 25, names), names[0]);
 });
 
 test('a card omits what is unknown, and shows a download beside the storage', () => {
@@ -214,8 +244,8 @@ test('a lone node claims to look for peers only if a source can find one', () =>
     ['none', 'running', { mdns: 'off', lan: 'running' }, local, /^Start firnd on .* create a cluster/],
     ['secret', 'running', { mdns: 'running' }, local, /same cluster\.secret/],
     ['none', 'running', { static: 'running' }, 'Looking for the peers in discovery.static', /create a cluster/],
-    ['none', 'running', { lan: 'failed', dns: 'running', dht: 'running', exchange: 'running' }, only, /^Discovery is not running/],
-    ['none', 'running', null, only, /^To add a node/],
+    ['none', 'running', { lan: 'failed', dns: 'running', dht: 'running', exchange: 'running' }, only, /^Discovery is not running.* connect to it/],
+    ['none', 'running', null, only, /^Start firnd .* connect to it/],
     ['none', 'stopped', { lan: 'running' }, only, /networking/],
     ['member', 'running', { lan: 'running' }, only, /invitation/],
   ]) {

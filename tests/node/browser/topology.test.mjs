@@ -8,7 +8,7 @@ import {
 import { fakeCluster, SimulatedCluster } from '../lib/fake_cluster.mjs';
 import { node, nodeId, peer, peerDetail } from '../lib/fake_network.mjs';
 import { findings, problem } from '../lib/fake_node.mjs';
-import { until } from '../lib/wait.mjs';
+import { until, untilEqual } from '../lib/wait.mjs';
 
 const ROLLOUT = '/nodes/image/debian/13';
 const evil = '<img src=x onerror=alert(1)>';
@@ -142,6 +142,40 @@ test('the map', { skip: missing }, async (t) => {
     await page.setViewportSize({ width: 1440, height: 900 });
     await requests('/api/v1/topology');
     assertCalm(page);
+  });
+
+  await t.test('shows long names on six cards, and the links of another node to a mouse, a keyboard and a finger', async (tt) => {
+    const fake = await fakeCluster(tt, { nodes: 6, sites: 0, flows: 0 });
+    const { members } = fake.cluster;
+    for (const [i, it] of members.entries()) it.name = `hypervisor-fra1-rack12-0${i}`;
+    const page = await openPage(await openContext(tt, browser, { viewport: FIRST_SCREEN, hasTouch: true }), fake.url);
+    const names = () => page.locator('.node-card b').evaluateAll((all) => all.map((it) => it.scrollWidth <= it.clientWidth && it.textContent).sort());
+    const linksOf = ({ id }) => fake.cluster.topology().links.filter((it) => [it.from, it.to].includes(id)).length;
+    const isChosen = async (member) => {
+      await mark(page, member).and(page.locator('.chosen')).waitFor();
+      assert.equal(await strokes(page, '.map-focus .map-link'), linksOf(member));
+    };
+    await untilEqual(names, members.map((it) => it.name));
+    assert.equal(await strokes(page, '.map-strokes .direct'), await strokes(page, '.map-strokes .own > .direct'));
+    await assertFirstScreen(page);
+    await assertAccessible(page);
+    await mark(page, members[1]).hover();
+    await isChosen(members[1]);
+    await page.mouse.move(0, 0);
+    await mark(page, members[0]).press('ArrowRight');
+    await isChosen(members[2]);
+
+    await page.setViewportSize({ width: 360, height: 1200 });
+    await until('the cards form a column', () => page.locator('.node-card').evaluateAll((all) => all.every((it) => it.offsetLeft === all[0].offsetLeft)));
+    assert.equal(new Set((await names()).filter(Boolean)).size, 6);
+    for (const member of [members[1], members[0]]) {
+      await mark(page, member).tap();
+      await isChosen(member);
+    }
+    assert.equal(new URL(page.url()).hash, '');
+    await assertAccessible(page);
+    await mark(page, members[0]).tap();
+    await page.waitForURL(`**/#/nodes/${members[0].id}`);
   });
 
   await t.test('calls a neighbour a non-member only in a cluster', async (tt) => {

@@ -96,7 +96,7 @@ export function TopologyMap({ search, statusOf, quantity, rollout, isBrief }) {
   const list = useStable(useMemo(() =>
     all.map((it) => mapNode(it, rowOf(it.id), statusOf?.(it.id, isOffline(it)), now.peek())), [all, rows.value, statusOf]));
   const byId = useMemo(() => new Map(list.map((it) => [it.id, it])), [list]);
-  const identities = useStable(useMemo(() => list.map((it) => ({ id: it.id, name: it.name, site: it.site, role: it.role })), [list]));
+  const identities = useStable(useMemo(() => list.map((it) => ({ id: it.id, name: it.name, site: it.site, role: it.role, isOwn: it.isOwn })), [list]));
   const layout = useMemo(() => layOut(identities, width, site, mostHeight), [identities, width, site, mostHeight]);
   const lines = useStable(useMemo(() => mapLinks(links.value, byId), [all, byId]));
   const traffic = useStable(flows.value);

@@ -37,7 +37,7 @@ export function Flows({ input: { layout, nodes, flows, inBits } }) {
 
 /** Says so if the map has only `drawn` of the links of this kind. @type {(input: Input, kind: string, drawn: number) => string} */
 function linkText({ layout, links }, kind, drawn) {
-  if (kind === 'direct') return layout.isLarge ? 'main links' : layout.hasCards ? 'link, with its round-trip time' : 'link';
+  if (kind === 'direct') return layout.isLarge ? 'main links' : layout.hasCards && !layout.isColumn ? 'link, with its round-trip time' : 'link';
   const same = links.filter((it) => it.kind === kind);
   const word = kind === 'lost' ? 'failed' : [...new Set(same.map((it) => it.flaw ?? kind))].sort().join(' or ');
   return drawn < same.length ? `only ${kind === 'poor' ? 'the worst ' : ''}${drawn} of ${same.length} ${word} links` : `${word} link`;

@@ -5,6 +5,7 @@ import { along, between, clamp, distance, moved, trace } from './geometry.js';
 /** @import { Identity, Layout, Place } from './layout.js' */
 
 export const mostCards = 6;
+export const mostMeshed = 3; // up to so many cards, all links are drawn
 
 const cardHeight = 128; // map.css fits the text into it
 const [leastWidth, mostWidth] = [176, 264];
@@ -14,8 +15,15 @@ const leastSideGap = 160; // neighbours with so much space between them have a s
 const margin = 6; // holds the shadow and the focus ring
 const laneWidth = 8;
 
+/** The lines of this node fan out best from the middle of its row or column. @type {(line: Identity[]) => Identity[]} */
+function centred(line) {
+  const others = line.filter((it) => !it.isOwn);
+  others.splice((line.length - 1) / 2, 0, ...line.filter((it) => it.isOwn));
+  return others;
+}
+
 /**
- * The cards in the order of `nodes`, or null if they do not fit. The `angle` of a place is the direction that it faces.
+ * The cards in about the order of `nodes`, or null if they do not fit. The `angle` of a place is the direction that it faces.
  * @type {(nodes: Identity[], width: number, mostHeight: number) => { height: number, isColumn: boolean, places: Map<string, Place> } | null}
  */
 export function placeCards(nodes, width, mostHeight) {
@@ -23,7 +31,8 @@ export function placeCards(nodes, width, mostHeight) {
   const members = nodes.filter((it) => it.role === 'member').length;
   // Full members have the upper row to themselves, if both rows can hold their nodes.
   const upper = [members, nodes.length - members].every((it) => it > 0 && it <= mostCards / 2) ? members : Math.floor(nodes.length / 2);
-  const rows = [nodes.slice(0, upper), nodes.slice(upper)];
+  const isStar = nodes.length > mostMeshed;
+  const rows = [nodes.slice(0, upper), nodes.slice(upper)].map((it) => (isStar && it.length > 2 ? centred(it) : it));
   const perRow = Math.max(2, ...rows.map((it) => it.length));
   const inner = width - 2 * margin;
   const fitting = (inner + leastGap) / perRow - leastGap;
@@ -45,7 +54,7 @@ export function placeCards(nodes, width, mostHeight) {
     const side = nodes.length === 2 ? 2 * i - 1 : row.length > 1 ? (2 * row.indexOf(node) / (row.length - 1) - 1) * (row.length < perRow ? 0.85 : 1) : 0;
     return { x: width / 2 + side * reach, y: isUpper ? edge : height - edge, angle: (isUpper ? 1 : -1) * Math.PI / 2 };
   };
-  return { height, isColumn, places: new Map(nodes.map((node, i) =>
+  return { height, isColumn, places: new Map((isColumn && isStar ? centred(nodes) : rows.flat()).map((node, i) =>
     [node.id, { ...poseOf(node, i), id: node.id, name: node.name, site: node.site, turn: 0, scale: 1, radius: 0, barWidth: 0, card }])) };
 }
 

@@ -13,15 +13,18 @@ const margin = 20;
 const mostLetters = 26;
 
 /**
- * Replaces a part of a long text with "…": its middle, or else the nearest part without which it still differs from all `others`.
+ * Replaces parts of a long text with "…". It keeps both ends, and each place at which the text begins to differ from one of `others`.
  * @type {(text: string, most?: number, others?: string[]) => string}
  */
 export function shortened(text, most = mostLetters, others = []) {
   const letters = [...text];
   if (letters.length <= most) return text;
-  const ends = Array.from({ length: most }, (_, i) => i).sort((a, b) => Math.abs(a + 1 - most / 2) - Math.abs(b + 1 - most / 2))
-    .map((i) => [letters.slice(0, i).join(''), letters.slice(letters.length - most + 1 + i).join('')]);
-  return (ends.find(([start, end]) => !others.some((it) => it !== text && it.startsWith(start) && it.endsWith(end))) ?? ends[0]).join('…');
+  const starts = [...new Set([0, ...others.map(([...other]) => Math.max(0, letters.findIndex((it, i) => it !== other[i])))])];
+  for (let span = most; ; span--) {
+    const short = letters.map((it, i) => (i >= letters.length - span || starts.some((at) => i >= at - span / 4 && i < at + span) ? it : '…'))
+      .join('').replace(/…+/g, '…');
+    if (span < 2 || [...short].length <= most) return short;
+  }
 }
 
 /** @type {(layout: Layout, name: string, most?: number) => string} */

@@ -5,7 +5,7 @@ import { placeCards } from './cards.js';
 import { clamp, ellipse, mix, moved, trace } from './geometry.js';
 /** @import { Curve, Pose } from './geometry.js' */
 
-/** @typedef {{ id: string, name: string, site: string, role: 'member' | 'consumer' | null }} Identity */
+/** @typedef {{ id: string, name: string, site: string, role: 'member' | 'consumer' | null, isOwn?: boolean }} Identity */
 /**
  * A node is a card, a disc, or a bar that points outwards if its ring is crowded. `radius` is half of a bar's length.
  * @typedef {Pose & { id: string, name: string, site: string, turn: number, scale: number, radius: number, barWidth: number,

@@ -2,6 +2,7 @@
 import { count, rate } from '../format.js';
 import { siteName } from '../graph.js';
 import { totalTexts } from './card_facts.js';
+import { mostMeshed } from './cards.js';
 import { mainSources, sumBy } from './flows.js';
 import { along, arrowOf, clamp, distance, distanceTo, mix, moved, pathOf } from './geometry.js';
 import { aroundNode, aroundSector, boxOf, labeller, lineHeight, onCurve, shortened, shortName } from './labels.js';
@@ -35,7 +36,6 @@ const mostNamed = 40;
 const leastFed = 8; // the main source of so many nodes has a name, also among bars
 const mostRated = 6; // arrows that show their rate
 const mostSparse = 7; // up to so many nodes, labels also avoid idle links
-const mostMeshed = 3; // up to so many cards, all links are drawn
 export const radialLetters = 12;
 
 /** @type {(layout: Layout, id: string) => Place} */
@@ -173,6 +173,12 @@ function feedersOf(arrows) {
 const cardShares = [0.5, 0.42, 0.58, 0.34, 0.66, 0.27, 0.73, 0.2, 0.8];
 const padding = 8; // around the text of a label between cards
 
+/** @type {(layout: Layout, flow: Flow) => string} */
+function directionOf(layout, flow) {
+  const [from, to] = [placeOf(layout, flow.from), placeOf(layout, flow.to)];
+  return from.y === to.y ? (from.x < to.x ? '→' : '←') : from.y < to.y ? '↓' : '↑';
+}
+
 /**
  * One label for each pair of cards: its flaw, its rates or else its round-trip time, and the totals of this node.
  * @type {(input: Input, strokes: Strokes) => Caption[]}
@@ -188,9 +194,10 @@ function cardCaptions({ layout, nodes, totals, measure }, { lines, arrows }) {
     const [{ from = '', to = '', curve }] = [...line ? [line] : [], ...flows];
     const peer = nodes.get(from)?.isOwn ? to : nodes.get(to)?.isOwn && from;
     const flaw = line?.kind !== 'direct' && line?.text;
-    const texts = [flaw || (!flows.length && line?.text),
-      ...flows.map((it) => (flows.length > 1 && !layout.isColumn ? `${it.rate} to ${shortName(layout, placeOf(layout, it.to).name, radialLetters)}` : it.rate)),
-      ...totalTexts(totals?.find(({ id }) => id === peer && !layout.isColumn))].filter((it) => typeof it === 'string' && it);
+    // The lines of a long column run so close together that a figure could belong to any of them.
+    const texts = (layout.isColumn && nodes.size > mostMeshed ? [flaw] : [flaw || (!flows.length && line?.text),
+      ...flows.map((it) => (flows.length > 1 ? `${directionOf(layout, it)} ${it.rate}` : it.rate)),
+      ...totalTexts(totals?.find(({ id }) => id === peer && !layout.isColumn))]).filter((it) => typeof it === 'string' && it);
     return { texts: /** @type {string[]} */ (texts), curve, own: [...line?.curve ?? [], ...flows.flatMap((it) => it.curve)],
       kind: flaw ? (line?.kind === 'lost' ? 'bad' : 'warn') : flows.length ? 'rate' : 'delay' };
   });
