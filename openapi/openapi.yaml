@@ -615,7 +615,7 @@ paths:
       operationId: addBlob
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
-      summary: Add a blob
+      summary: Upload a blob
       description: |
         The body is the content. It may have any size, and may use `Content-Length` or chunked
         encoding. The node hashes the content as it arrives and responds once it is on disk. If
@@ -642,7 +642,7 @@ paths:
       operationId: putBlob
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
-      summary: Add a blob, for `curl -T`
+      summary: Upload a blob, for `curl -T`
       description: The same as `POST`.
       parameters:
         - {$ref: "#/components/parameters/TagQuery"}
@@ -783,7 +783,7 @@ paths:
       operationId: putBlobVerified
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
-      summary: Add a blob that must have this hash
+      summary: Upload a blob that must have this hash
       description: |
         Content with another hash is refused with `422` and not stored.
 
@@ -1330,7 +1330,7 @@ paths:
       operationId: addBlobBatch
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
-      summary: Add many small blobs
+      summary: Upload many small blobs
       description: |
         The body has 1 to 1,000 items and at most 4 MiB. An item is the byte 1, the size of the
         blob (8 bytes, little-endian), and its content of at most 256 KiB. The limits
@@ -1491,6 +1491,11 @@ paths:
                         - {$ref: "#/components/schemas/File"}
                   next: {$ref: "#/components/schemas/Next"}
                   total: {$ref: "#/components/schemas/FileTotal", description: "Only with `here=true`."}
+                  names:
+                    type: [integer, "null"]
+                    format: int64
+                    minimum: 0
+                    description: The number of all current names that this node knows, whatever the filter. Null on a consumer, and absent with `here=true`.
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
@@ -1594,7 +1599,7 @@ paths:
       operationId: putFile
       security: [{token: ["blobs:write"]}]
       tags: [files]
-      summary: Store a file or folder under a name
+      summary: Upload a file or folder under a name
       description: |
         The content replaces the name's current version in the whole cluster. The node responds when
         the content and its entry are on its own disk. After a failure, the previous version stays current.
@@ -2658,7 +2663,7 @@ paths:
       operationId: putImage
       security: [{token: ["images:write"]}]
       tags: [images]
-      summary: Add a version, or set a channel
+      summary: Upload a version, or set a channel
       description: |
         The body is one of:
 
@@ -2883,7 +2888,7 @@ paths:
       operationId: putImageDisk
       security: [{token: ["images:write"]}]
       tags: [images]
-      summary: Add a version from a file
+      summary: Upload a version from a file
       description: |
         The same as `putImage` with a file as the body. Use this operation in generated clients:
         many generators support one media type for each operation, and choose JSON for `putImage`.
@@ -5058,11 +5063,9 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/TransferStart"}
             examples:
-              hash, with a limit:
-                value:
-                  hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
-                  max_bps: 1000000
-              ticket: {value: {ticket: blobadvvq..., tag: base}}
+              hash: {value: {hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262}}
+              ticket: {value: {ticket: blobadvvq...}}
+              ticket, with a tag and a limit: {value: {ticket: blobadvvq..., tag: base, max_bps: 1000000}}
               peers:
                 value:
                   hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262

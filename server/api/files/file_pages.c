@@ -40,6 +40,7 @@ struct file_page_job {
     struct listed_file *files; /* selector.limit elements */
     size_t len;
     struct file_position next; /* without a name: this is the last page */
+    uint64_t names;            /* in this node's complete list */
 };
 
 /* ---- former versions ------------------------------------------------------------*/
@@ -113,6 +114,7 @@ static void on_page(enum err e, const struct file_page *page,
         p->job.em = *em;
     if (job_finish_early(&p->job, e))
         return;
+    p->names = store_files_totals(p->job.node->store).names;
     if (p->wants_former) {
         store_step(p->job.node->store, STORE_READ, read_former, on_former, p);
         return;
@@ -137,6 +139,11 @@ static void page_release(void *arg)
 }
 
 /* ---- http -----------------------------------------------------------------------*/
+
+static bool is_consumer(const struct call *c)
+{
+    return atomic_load(&c->daemon->node->cluster.consumers.includes_self);
+}
 
 static json_t *json_listed(const struct file_page_job *p,
                            struct listed_file *file)
@@ -177,7 +184,9 @@ static void page_answered(struct call *c)
         items = json_push(items, json_listed(p, &p->files[i]));
     end = offsetof(struct file_position, name) + strlen(p->next.name);
     reply_page_at(
-        c, json_pack("{s:o}", "items", items),
+        c,
+        json_pack("{s:o, s:o}", "items", items, "names",
+                  is_consumer(c) ? json_null() : json_u64(p->names)),
         (struct slice){(const uint8_t *)&p->next + cursor_offset(p),
                        p->next.name[0] != '\0' ? end - cursor_offset(p) : 0});
 }
@@ -219,8 +228,7 @@ static bool read_selection(struct call *c, struct file_page_job *p)
     if (p->wants_former && s->is_level)
         return refuse_param(c, "delimiter",
                             "delimiter cannot be combined with former=true");
-    if (p->wants_former &&
-        atomic_load(&c->daemon->node->cluster.consumers.includes_self)) {
+    if (p->wants_former && is_consumer(c)) {
         reply_consumer(c, "list former versions");
         return false;
     }

@@ -54,7 +54,7 @@ test('the API explorer', { skip: missing || hostsMissing }, async (t) => {
   await t.test('the filter finds the operation that uploads a file', async () => {
     await page.getByLabel('Filter operations').fill('post blob add');
     await assertAccessible(page);
-    await page.getByRole('link', { name: /Add a blob$/ }).click();
+    await page.getByRole('link', { name: /Upload a blob$/ }).click();
     writeFileSync(file, noise(5 << 20));
     await page.getByLabel('Choose a file').setInputFiles(file);
     await field('tag').fill('Anna\'s disk & more');

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { curlCommand } from '../../../web/src/lib/curl.js';
-import { apiOf, bodyTypesOf, curlOptionsOf, draftOf, draftWith, isJson, requestOf, usesOf } from '../../../web/src/lib/openapi.js';
+import { apiOf, bodyTypesOf, curlOptionsOf, draftOf, draftWith, isJson, matches, requestOf, usesOf } from '../../../web/src/lib/openapi.js';
 import { resolveReferences, shapeOf } from '../../../web/src/lib/schema.js';
 import { streamReader } from '../../../web/src/lib/stream_reader.js';
 import { openapi, operations as listed } from '../lib/operations.mjs';
@@ -113,7 +113,15 @@ test('an id leads only to the operations of its own collection', () => {
   assert.ok(uses('joinDoc', 'id').includes('putDocValue'));
   assert.deepEqual(uses('getDocSync', 'id'), []);
   assert.ok(uses('shareDoc', 'ticket').includes('joinDoc'));
-  assert.deepEqual(JSON.parse(draftWith(byId('startTransfer'), 'ticket', 'T').text), { ticket: 'T', tag: 'base' });
+});
+
+test('a value that is carried to a transfer brings neither a limit nor a tag with it', () => {
+  for (const field of ['hash', 'ticket'])
+    assert.deepEqual(JSON.parse(draftWith(byId('startTransfer'), field, 'T').text), { [field]: 'T' });
+});
+
+test('the filter "upload" finds the plain uploads', () => {
+  for (const id of ['putFile', 'addBlob', 'putBlob', 'putImage', 'putCollection', 'createUpload']) assert.ok(matches(byId(id), 'upload'), id);
 });
 
 test('a stream gives the same messages wherever its chunks end', () => {

@@ -57,7 +57,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string, options: Query, file?: string) => Path<Share>} blobTicket `options` is not empty
  * @property {(id: string) => Path<never, null>} share
  * @property {() => Path<Page<Rest.Share>>} shares
- * @property {(prefix: string, filter: Query) => Path<Page<Rest.FileEntry>>} files names are byte strings, as in the next two
+ * @property {(prefix: string, filter: Query) => Path<Page<Rest.FileEntry> & { names?: number | null }>} files names are byte strings, as in the next two
  * @property {(name: string, options?: Query) => Path<never, Rest.FileWritten & { previous: Rest.FileEntry | null }>} file
  * @property {(path: string, options: Query) => Path<FolderLevel>} folderLevel
  * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal }>} filesHere

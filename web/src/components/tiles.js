@@ -1,10 +1,13 @@
 // The tiles of the overview: nodes, images, files, storage and network.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { call } from '../api/client.js';
+import { routes } from '../api/routes.js';
 import { count, exact, numberText, rate, size } from '../lib/format.js';
 import { nodeCounts, storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
-import { whyNot } from '../state/login.js';
+import { useHint } from '../state/loading.js';
+import { isConsumer, whyNot } from '../state/login.js';
 import { expected } from '../state/nodes.js';
 import { node } from '../state/node.js';
 import { canCountNodes } from '../state/node_rows.js';
@@ -44,11 +47,15 @@ const ImagesTile = ({ images }) => html`
     figure=${!images || whyNot('images:read') ? null : numberText(new Set(images.items.map((it) => it.name)).size)}>
     ${count(images?.total ?? 0, 'version')}</${Tile}>`;
 
-/** @param {{ total?: Rest.FileTotal }} props */
-const FilesTile = ({ total }) => html`
-  <${Tile} name="Files" page="files" icon="folder" figure=${total && numberText(total.items)}
-    unit=${total?.folders ? (total.items > 1 ? 'items' : 'folder') : ''}>
-    ${size(total?.bytes)} on this node</${Tile}>`;
+/** A consumer has no list of the cluster's files, so it counts what it stores. @param {{ total?: Rest.FileTotal }} props */
+function FilesTile({ total }) {
+  const list = useHint(async () => (isConsumer.value || whyNot('blobs:read') ? null : call('GET', routes.files('', { local: 'true', limit: 1 }))),
+    { on: ['file'], keys: [isConsumer.value] });
+  const names = isConsumer.value ? total?.items : list?.names;
+  return html`
+    <${Tile} name="Files" page="files" icon="folder" figure=${total && names != null ? numberText(names) : null}>
+      ${size(total?.bytes)} on this node</${Tile}>`;
+}
 
 function StorageTile() {
   const s = storage.value;
