@@ -396,7 +396,7 @@ test('what happened is told once, the latest first, and without small reads', ()
   }, 9).map((it) => `${it.who} ${it.text}`);
   assert.deepEqual(told,
     ['barn went offline', 'a.iso was fetched, 2.00 KiB',
-      'garage read 1.00 MiB of b.iso from this node (content size, including holes)', '3.bin was added']);
+      'garage read 1.00 MiB of b.iso from this node', '3.bin was added']);
 });
 
 test('the reads of a rollout are one recent event', () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import {
-  assertAccessible, assertCalm, assertFirstScreen, FIRST_SCREEN, goTo, missing, openBrowser, openPage, overflow, setHidden,
+  assertAccessible, assertCalm, assertFirstScreen, FIRST_SCREEN, goTo, missing, openBrowser, openPage, overflow, press, setHidden,
 } from '../lib/browser.mjs';
 import { code, lines } from '../lib/cli.mjs';
 import { admit, formCluster, keysOf, startNode, untilVoters } from '../lib/cluster.mjs';
@@ -40,6 +40,8 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await page.getByText('Discovery is not running on the local network').waitFor();
     await assertFirstScreen(page);
     await assertAccessible(page);
+    await page.getByRole('link', { name: 'Connect to a peer' }).click();
+    await untilFocused(page.getByLabel(/^Connect to a peer/));
   });
 
   await t.test('the navigation has the API and the metrics', async () => {
@@ -69,12 +71,25 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await setHidden(page, false);
   });
 
+  await t.test('a message stays above the tray, which does not cover the end of the page', async () => {
+    const tray = page.getByRole('complementary', { name: 'Uploads' });
+    for (const viewport of [{ width: 390, height: 844 }, FIRST_SCREEN]) {
+      await page.setViewportSize(viewport);
+      await press(tray, 'Copy hash');
+      await page.locator('.notice').first().waitFor();
+      await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+      const [{ y: top }, ...above] = await Promise.all([tray, page.locator('.notices'), page.locator('.transfers-card')].map((it) => it.boundingBox()));
+      for (const { y, height } of above) assert.ok(y + height <= top);
+    }
+    await page.evaluate(() => scrollTo(0, 0));
+  });
+
   await t.test('the tiles count a folder once, with the true size of its files', async () => {
     const dir = join(tempDir(t), 'orbit photos');
     mkdirSync(dir);
     for (const n of [1, 2, 3]) writeFileSync(join(dir, `${n}.jpg`), pattern(n * 10_240));
     await atlas.quiet('send', dir);
-    await tile('Files', /1 folder\s*60\.0 KiB/);
+    await tile('Files', /Files1\s*60\.0 KiB/);
     await page.locator('.happened', { hasText: 'orbit photos was added' }).waitFor();
   });
 
@@ -125,6 +140,48 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await page.keyboard.press('Enter');
     await page.waitForURL(new RegExp(`#/nodes/${others[0].id}$`));
     await goTo(page, 'Overview');
+  });
+
+  await t.test('the search finds pages, settings and request ids, and Firn’s own keys only by their prefix', async () => {
+    const hits = page.getByRole('list', { name: 'Search results' }).getByRole('link');
+    const search = async (text, name) => {
+      await page.fill('#find', text);
+      await hits.filter({ hasText: name }).first().waitFor();
+      return hits.filter({ hasText: name }).first();
+    };
+    await atlas.quiet('images', 'promote', 'orbit-os:1', 'searched');
+    await search('firn/', /^firn\/.*orbit-os/);
+    await search('orbit', 'app/orbit');
+    assert.deepEqual(await hits.filter({ hasText: 'firn/' }).allInnerTexts(), []);
+    await (await search('schedule', 'Limits and schedule')).click();
+    await page.waitForURL(/#\/limits$/);
+    await (await search('dead after', 'peers.dead_after')).click();
+    await page.locator('.settings', { hasText: 'peers.dead_after' }).waitFor();
+    assert.equal(await page.locator('.settings', { hasText: 'store.quota' }).count(), 0);
+    const id = (await atlas.call('GET', '/api/v1/files?limit=x')).headers.get('x-request-id');
+    await (await search(id, id)).click();
+    await page.locator('.log li', { hasText: id }).waitFor();
+  });
+
+  await t.test('Events lists a failing read once, and only under its type', async () => {
+    await goTo(page, 'Events');
+    const failures = page.locator('.event[data-type=request_failed]');
+    for (const limit of ['x', 'y']) await atlas.call('GET', `/api/v1/peers?limit=${limit}`);
+    await atlas.call('POST', '/api/v1/peers', { json: { address: 'x' } });
+    await failures.filter({ hasText: 'POST /api/v1/peers' }).waitFor();
+    assert.equal(await failures.filter({ hasText: 'GET' }).count(), 0);
+    await page.getByLabel('Type').selectOption('request_failed');
+    await failures.filter({ hasText: 'GET /api/v1/peers' }).waitFor(); // fails if there are two
+    await page.getByLabel('Type').selectOption('');
+    await goTo(page, 'Overview');
+  });
+
+  await t.test('the tile counts the files of the cluster, whichever member stores them', async () => {
+    await tile('Files', /Files1\s/);
+    for (const [i, node] of others.entries()) await node.api('PUT', `/files/elsewhere${i}`, { body: pattern(10) });
+    await tile('Files', /Files3\s/);
+    for (const [i, node] of others.entries()) await node.api('DELETE', `/files/elsewhere${i}`);
+    await tile('Files', /Files1\s/);
   });
 
   await t.test('recent events list the moves and rollbacks of a channel', async () => {

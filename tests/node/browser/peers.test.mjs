@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { until } from '../lib/wait.mjs';
 
 // The nodes are connected by hand: other nodes on this node do not matter.
 const args = ['mdns', 'lan'].map((source) => `--discovery.${source}.enabled=false`);
@@ -27,6 +28,10 @@ test('the network of real nodes', { skip: missing }, async (t) => {
       await connect(other.peer);
       await row(other).getByText('Connected').waitFor();
     }
+    await connect('127.0.0.1:1');
+    await page.locator('.form-error', { hasText: /does not know the id .* ticket/ }).waitFor();
+    await connect(await page.locator(`.map [data-id="${b.id}"] .map-address`).innerText());
+    await until('the address of a card is accepted', async () => await page.inputValue('#connect-to') === '');
     await connect(a.peer);
     await page.locator('.form-error').waitFor();
     assert.notEqual((await page.locator('.form-error').innerText()).trim(), '');

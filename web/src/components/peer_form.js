@@ -1,31 +1,37 @@
-// The form that connects to a peer by its address or ticket.
-import { useState } from 'preact/hooks';
+// The form that connects to a peer by its address or ticket. #/nodes/connect gives it the focus.
+import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { connectTo } from '../lib/input.js';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
-import { say } from '../state/page.js';
-import { loadPeers } from '../state/peers.js';
+import { route, say } from '../state/page.js';
+import { loadPeers, peers } from '../state/peers.js';
 import { Button, copy, FormErrorText, watchInput, withText } from './controls.js';
 import { peerName } from './peer.js';
 /** @import { FormError } from './controls.js' */
 
-const wrong = {
-  message: 'Enter id@ip:port, a node id (64 hex digits) or a ticket.',
-};
+/** A connection verifies the peer's id, so an unknown address alone is not enough. @param {string} text */
+const refusalOf = (text) => ({
+  message: /^[^@]+:\d+\s*$/.test(text)
+    ? 'This node does not know the id of the node at that address. On that node’s dashboard, open This node under Settings, and copy its ticket.'
+    : 'Enter id@ip:port, a node id (64 hex digits) or a ticket.',
+});
 
 export function PeerForm() {
   const [text, setText] = useState('');
   const [error, setError] = useState(/** @type {FormError | null} */ (null));
   const [busy, setBusy] = useState(false);
+  useEffect(() => {
+    if (route.value.part === 'connect') document.getElementById('connect-to')?.focus();
+  }, []);
 
   /** @param {Event} event */
   const connect = async (event) => {
     event.preventDefault();
     if (busy) return undefined;
-    const body = connectTo(text);
-    if (!body) return setError(wrong);
+    const body = connectTo(text, peers.value ?? []);
+    if (!body) return setError(refusalOf(text));
     const isAsSent = watchInput(event.currentTarget);
     setBusy(true);
     setError(null);
@@ -40,9 +46,9 @@ export function PeerForm() {
     return setBusy(false);
   };
   const copyCurl = () => {
-    const body = connectTo(text);
+    const body = connectTo(text, peers.value ?? []);
     if (body) copy(curl('POST', routes.peers(), { body }), 'Curl command');
-    else setError(wrong);
+    else setError(refusalOf(text));
   };
 
   return html`

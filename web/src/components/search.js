@@ -1,15 +1,16 @@
-// The search field in the sidebar. It matches the names of nodes, images, files, keys,
-// documents, configurations and services. The "/" key focuses it.
+// The search field in the sidebar. It matches the names of pages, nodes, images, files, keys,
+// documents, configurations, services and settings, and leads from a request id to the logs. The "/" key focuses it.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { call, find, hint } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { fileHref, nameBytes } from '../lib/file_names.js';
 import { shortHash, visible } from '../lib/format.js';
-import { holdsText, isEmptyFormer, titleOf } from '../lib/names.js';
+import { holdsText, isSystemDoc, titleOf } from '../lib/names.js';
 import { listHref, readFiles } from '../state/files.js';
+import { ownPrefix } from '../state/keys.js';
 import { node } from '../state/node.js';
-import { hrefOf } from '../state/page.js';
+import { allPages, hrefOf } from '../state/page.js';
 import { elementsOf, withText } from './controls.js';
 /** @import { Page, Path, Query } from '../api/routes.js' */
 
@@ -18,6 +19,25 @@ import { elementsOf, withText } from './controls.js';
 const mostHits = 5; // of each kind
 const mostKeys = 200; // searched for a part of their name; the others match by their prefix
 const pauseMs = 200; // after the last keystroke
+const requestId = /^[0-9a-f]{6}-\d+$/;
+
+/** @param {string} text */
+const wordsOf = (text) => text.toLowerCase().split(/[\s._]+/);
+
+/** Whether each word of `query` begins a word of `name`. @type {(name: string, query: string) => boolean} */
+const hasWords = (name, query) => wordsOf(query).every((start) => wordsOf(name).some((word) => word.startsWith(start)));
+
+/** The first keys apart from Firn's own, which can fill whole pages. */
+async function readFirstKeys() {
+  /** @type {Rest.Key[]} */
+  const items = [];
+  for (let cursor = /** @type {string | null} */ (''); cursor !== null && items.length < mostKeys;) {
+    const page = await call('GET', routes.kvList({ cursor, limit: mostKeys }));
+    items.push(...page.items.filter(({ key }) => !key.startsWith(ownPrefix)));
+    cursor = page.next;
+  }
+  return { items };
+}
 
 /** `isComplete` is false if a list has failed to load. @typedef {{ hits: Hit[], isComplete: boolean }} Found */
 
@@ -36,7 +56,7 @@ async function search(text) {
   const namesIn = async (list) => [...new Set((await items(call('GET', list({ limit: 1000 })))).map((it) => it.name))]
     .filter((name) => name.toLowerCase().includes(low));
   const hasKeys = node.value?.cluster.state === 'member';
-  const [machines, images, files, blobs, docs, configs, services, ...keys] = await Promise.all([
+  const [machines, images, files, blobs, docs, configs, services, settings, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
     items(call('GET', routes.images({ q: text }))),
     items(readFiles('', { q: text, limit: mostHits })),
@@ -44,25 +64,31 @@ async function search(text) {
     items(call('GET', routes.docs({ limit: 1000 }))),
     namesIn(routes.knownConfigurations),
     namesIn(routes.services),
-    ...(hasKeys ? [{ prefix: text, limit: mostHits }, { limit: mostKeys }] : [])
-      .map((filter) => items(call('GET', routes.kvList(filter)))),
+    items(call('GET', routes.config())),
+    ...(hasKeys ? [call('GET', routes.kvList({ prefix: text, limit: mostHits })), readFirstKeys()] : []).map(items),
   ]);
   /** @type {(list: { id: string, name: string | null }[], page: string, kind: string) => Hit[]} */
   const named = (list, page, kind) => list
     .filter((it) => it.name?.toLowerCase().includes(low) || (low.length > 5 && it.id.startsWith(low)))
     .map((it) => ({ href: hrefOf(page, it.id), kind, text: visible(it.name) || shortHash(it.id) }));
   const hits = [
+    requestId.test(low) ? [{ href: hrefOf('logs', low), kind: 'Request in Logs', text: low }] : [],
+    allPages.filter(({ title }) => hasWords(title, low))
+      .map(({ name, title }) => ({ href: hrefOf(name), kind: 'Page', text: title })),
     named(machines, 'nodes', 'Node'),
     [...new Set(images.map((it) => it.name))]
       .map((name) => ({ href: hrefOf('images', name), kind: 'Image', text: name })),
     files.map((it) => ({ href: fileHref(nameBytes(it)), kind: it.kind === 'folder' ? 'Folder' : 'File', text: visible(it.name) })),
     blobs.filter((it) => !holdsText(it) && !files.some(({ hash }) => hash === it.hash))
       .map((it) => ({ href: hrefOf('files', it.hash), kind: 'On this node', text: titleOf(it) })),
-    [...new Set(keys.flat().map((it) => it.key))].filter((key) => key.toLowerCase().includes(low))
+    [...new Set(keys.flat().map((it) => it.key))]
+      .filter((key) => key.toLowerCase().includes(low) && (!key.startsWith(ownPrefix) || text.startsWith(ownPrefix)))
       .map((key) => ({ href: hrefOf('keys', 'key', key), kind: 'Key', text: visible(key) })),
-    named(docs.filter((it) => !isEmptyFormer(it)), 'docs', 'Document'),
+    named(docs.filter((it) => !isSystemDoc(it)), 'docs', 'Document'),
     configs.map((name) => ({ href: hrefOf('configurations', name), kind: 'Configuration', text: name })),
     services.map((name) => ({ href: hrefOf('services', name), kind: 'Service', text: name })),
+    settings.filter(({ name }) => hasWords(name, low))
+      .map(({ name }) => ({ href: hrefOf('settings', name), kind: 'Setting', text: name })),
   ].flatMap((some) => some.slice(0, mostHits));
   return { hits, isComplete };
 }
@@ -141,7 +167,7 @@ export function Search() {
   return html`
     <form class="find" role="search" ref=${box} onSubmit=${submit} onKeyDown=${keys}
       onFocusOut=${leave}>
-      <label class="offscreen" for="find">Search nodes, images, files, keys, configurations and services</label>
+      <label class="offscreen" for="find">Search nodes, images, files, keys, pages, settings and request ids</label>
       <input id="find" type="search" autocomplete="off" placeholder="Search  /" value=${text}
         onInput=${type} />
       ${hits && html`

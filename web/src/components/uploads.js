@@ -139,11 +139,22 @@ const UploadRow = ({ u }) => html`
       <div class="transfer-error">${visible(u.problem.message)}<${Advice} of=${u.problem} /></div>`}
   </li>`;
 
+/** Gives the styles the tray's height as `--tray`, so that the end of the page and the messages stay above it. @param {HTMLElement} tray */
+function trackHeight(tray) {
+  const { style } = document.documentElement;
+  const observer = new ResizeObserver(() => style.setProperty('--tray', `${tray.offsetHeight + 8}px`));
+  observer.observe(tray);
+  return () => {
+    observer.disconnect();
+    style.removeProperty('--tray');
+  };
+}
+
 export function UploadTray() {
   const list = uploads.value;
   const asking = list.filter((u) => u.state === 'asking');
   return list.length > 0 && html`
-    <aside class="card uploads" aria-label="Uploads">
+    <aside class="card uploads" aria-label="Uploads" ref=${trackHeight}>
       ${list.length > 1 && html`<div class="card-head"><h2>${count(list.length, 'upload')}</h2><span class="spring"></span>
         ${asking.length > 1 && html`<${Button} kind="small" onClick=${() => asking.forEach(replaceShown)}>Replace all ${asking.length}<//>`}
         ${list.some(isUploadOver) && html`<${Button} kind="small" onClick=${dismissFinished}>Clear finished<//>`}</div>`}

@@ -52,7 +52,7 @@ export const eventTexts = {
   service: (d, peerName) => `${d.name} ${d.news} on ${d.node_name || peerName(d.node)}`,
   refusal: (d) => `${[d.name, d.version ?? d.channel].filter(Boolean).join(':')} refused: ${d.reason}`,
   rollout: (d) => `${rolloutName(d)} ${newsOf(d)}: ${d.text}`,
-  request_failed: (d) => `The request ${d.request_id} failed with status ${d.status}`,
+  request_failed: (d) => `The request ${d.request_id}${d.route ? `, ${d.method} ${d.route},` : ''} failed with status ${d.status}`,
   reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
 };
 

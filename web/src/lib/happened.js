@@ -40,7 +40,7 @@ function ofTransfer(t) {
  */
 const ofUpload = (u, nameOf) => ({
   key: u.id, at: ms(u.ended), tone: '', who: visible(nameOf(u.peer)) || shortHash(u.peer),
-  text: `read ${size(u.bytes)} of ${titleOf(u)} from this node (content size, including holes)`,
+  text: `read ${size(u.bytes)} of ${titleOf(u)} from this node`,
   href: `#/nodes/${u.peer}`, burst: `and others read ${titleOf(u)} from this node`, image: imageOf(u),
 });
 

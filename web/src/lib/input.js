@@ -45,11 +45,14 @@ export const isPeer = (text) => peerPattern.test(text);
 
 /**
  * The body of a request to connect: an address, an id alone, which discovery may
- * know the address of, or a ticket. Null when the text is none of these.
- * @type {(text: string) => Rest.PeerAdd | null}
+ * know the address of, or a ticket. An address without an id must be that of exactly one of the `known` peers.
+ * Null when the text is none of these.
+ * @type {(text: string, known?: Rest.Peer[]) => Rest.PeerAdd | null}
  */
-export function connectTo(text) {
+export function connectTo(text, known = []) {
   const value = text.trim();
+  const owners = known.filter((it) => it.addresses.some(({ addr }) => addr === value));
+  if (owners.length === 1) return { address: `${owners[0].id}@${value}` };
   if (peerPattern.test(value)) return { address: value };
   if (/^(node|endpoint|blob|doc)[a-z2-7]{20,}$/i.test(value))
     return { ticket: value };

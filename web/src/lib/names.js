@@ -85,6 +85,14 @@ export const formerName = /^(cluster-config|metadata|node-state|image-catalogue)
 /** Each node has such documents from before its cluster was created. @type {(doc: Rest.Doc) => boolean} */
 export const isEmptyFormer = ({ name, keys, entries }) => formerName.test(name ?? '') && !(keys ?? entries);
 
+/**
+ * Of a cluster's documents, cluster-config and metadata hold the keys of users, and the nodes write
+ * the others.
+ * @param {Rest.Doc} doc
+ */
+export const isSystemDoc = ({ shared, name, entries }) => (shared || formerName.test(name ?? '')) &&
+  !(/^(cluster-config|metadata)/.test(name ?? '') && (shared || entries > 0));
+
 /** The event is about a document that the cluster maintains. @type {(event: { type: string, data: any }) => boolean} */
 export const isSystemEvent = ({ type, data }) => type === 'doc' &&
   /^(cluster-config|metadata|node-state|image-catalogue)(-[0-9a-f]{10})?$/.test(data.name ?? '');

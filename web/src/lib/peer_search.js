@@ -4,8 +4,8 @@ const toCluster = 'create a cluster and invite the other machine, or join an exi
 
 /**
  * Only Avahi, iroh's multicast and the static list find unknown nodes. DNS and the DHT resolve known ids,
- * and the exchange needs a peer. `sources` is null while they are unknown.
- * @type {(node: Rest.Node, sources: Rest.DiscoverySource[] | null) => { isSearching: boolean, title: string, advice: string }}
+ * and the exchange needs a peer. `sources` is null while they are unknown. `canConnect`: the advice is to connect by hand.
+ * @type {(node: Rest.Node, sources: Rest.DiscoverySource[] | null) => { isSearching: boolean, title: string, advice: string, canConnect?: boolean }}
  */
 export function peerSearch({ p2p, cluster }, sources) {
   const running = (sources ?? []).filter((it) => it.state === 'running').map((it) => it.name);
@@ -20,7 +20,7 @@ export function peerSearch({ p2p, cluster }, sources) {
   if (isLocal)
     return { isSearching: true, title: 'Looking for peers on the local network',
       advice: `${start} in this network, and it appears here.${hasSecret ? '' : ` For another network, ${toCluster}`}` };
-  const advice = hasSecret ? `${start}, and connect to it on the Nodes page.` : `To add a node, ${toCluster}`;
-  if (running.includes('static')) return { isSearching: true, title: 'Looking for the peers in discovery.static', advice };
-  return { ...only, advice: sources ? `Discovery is not running on the local network. ${advice}` : advice };
+  const advice = `${start}, and connect to it with its ticket.${hasSecret ? '' : ` To share a list of files, ${toCluster}`}`;
+  if (running.includes('static')) return { isSearching: true, title: 'Looking for the peers in discovery.static', advice, canConnect: true };
+  return { ...only, advice: sources ? `Discovery is not running on the local network. ${advice}` : advice, canConnect: true };
 }

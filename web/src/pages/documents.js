@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { totalsOf } from '../lib/documents.js';
 import { ago, numberText } from '../lib/format.js';
-import { formerName, isEmptyFormer } from '../lib/names.js';
+import { formerName, isEmptyFormer, isSystemDoc } from '../lib/names.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
@@ -22,16 +22,8 @@ import { Card, Empty, Page, Pending, Table } from '../components/page.js';
 
 // ---- the list ---------------------------------------------------------------
 
-/**
- * Of a cluster's documents, cluster-config and metadata hold the keys of users, and the nodes write
- * the others.
- * @param {Rest.Doc} doc
- */
-const isSystem = ({ shared, name, entries }) => (shared || formerName.test(name ?? '')) &&
-  !(/^(cluster-config|metadata)/.test(name ?? '') && (shared || entries > 0));
-
 /** @param {Rest.Doc} doc */
-const kindOf = (doc) => (isSystem(doc) ? 'System' : doc.shared ? (isInCluster() ? 'On all nodes' : 'This node only')
+const kindOf = (doc) => (isSystemDoc(doc) ? 'System' : doc.shared ? (isInCluster() ? 'On all nodes' : 'This node only')
   : formerName.test(doc.name ?? '') ? 'From a former cluster'
     : doc.capability === 'read' ? 'Read only' : '');
 
@@ -67,7 +59,7 @@ const openDocForm = (isJoin) => ask({
 function AllDocs() {
   useEffect(watchDocs, []);
   const [showsSystem, setShowsSystem] = useState(false);
-  const list = docs.value?.filter((doc) => !isEmptyFormer(doc) && (showsSystem || !isSystem(doc)));
+  const list = docs.value?.filter((doc) => !isEmptyFormer(doc) && (showsSystem || !isSystemDoc(doc)));
   return html`
     <${Page} title="Documents"
       about="A document holds replicated keys, which nodes can write even while disconnected."

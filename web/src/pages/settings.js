@@ -8,7 +8,7 @@ import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import { watchMachines } from '../state/nodes.js';
 import { node } from '../state/node.js';
-import { hrefOf } from '../state/page.js';
+import { hrefOf, route } from '../state/page.js';
 import { isChanged, useSettings } from '../state/settings.js';
 import { Badge, Button, CopyButton, elementsOf, withCode, withText } from '../components/controls.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
@@ -57,7 +57,9 @@ function showGroup(index) {
 
 export function Settings() {
   const { items, hasShared, problem, trouble, why, reload } = useSettings();
-  const [text, setText] = useState('');
+  const { part } = route.value; // "#/settings/TEXT" is a search
+  const [text, setText] = useState(part);
+  useEffect(() => setText(part), [part]);
   const [isEditableOnly, setEditableOnly] = useState(false);
   const [isChangedOnly, setChangedOnly] = useState(false);
   useEffect(watchMachines, []);

@@ -178,14 +178,21 @@ let isLoaded = false; // the list has the node's earlier events
 /** @type {LoggedEvent[]} */
 let heldBack = [];
 
+/** The page repeats a read that fails, as long as the cause lasts. @param {LoggedEvent} event */
+const isFailedRead = ({ type, data }) => type === 'request_failed' && data.method === 'GET';
+
+/** Events with the same key repeat each other. @param {LoggedEvent} e */
+const repeatKey = (e) => (e.type === 'transfer' ? `${e.data.id} ${e.data.state}` : isFailedRead(e) ? `${e.data.route} ${e.data.code}` : e.n);
+
 /**
- * With a new event. Of the many about the progress of a transfer the last one is kept, as by
- * the node, so that they do not push out all others.
- * @type {(list: LoggedEvent[], event: LoggedEvent) => LoggedEvent[]}
+ * Of the many about the progress of a transfer, or about one failing read, only the
+ * latest is kept, so that they do not push out all others.
+ * @param {LoggedEvent[]} list newest first
  */
-const withEvent = (list, event) => [event, ...list.filter(({ type, data }) =>
-  type !== 'transfer' || type !== event.type || data.id !== event.data.id ||
-  data.state !== event.data.state)].slice(0, mostEvents);
+function withoutRepeats(list) {
+  const seen = new Set();
+  return list.filter((e) => !seen.has(repeatKey(e)) && seen.add(repeatKey(e))).slice(0, mostEvents);
+}
 
 /** @type {OnEvent} */
 export function logEvent(type, data, id) {
@@ -196,15 +203,15 @@ export function logEvent(type, data, id) {
     return;
   }
   const event = { n: nextNumber++, at: Date.now(), type, data, id };
-  if (isLogHeld.value) heldBack = withEvent(heldBack, event);
-  else eventLog.value = withEvent(eventLog.value, event);
+  if (isLogHeld.value) heldBack = withoutRepeats([event, ...heldBack]);
+  else eventLog.value = withoutRepeats([event, ...eventLog.value]);
 }
 
 /** @param {boolean} value */
 export function setLogHeld(value) {
   isLogHeld.value = value;
   if (value) return;
-  eventLog.value = [...heldBack, ...eventLog.value].slice(0, mostEvents);
+  eventLog.value = withoutRepeats([...heldBack, ...eventLog.value]);
   heldBack = [];
 }
 
@@ -213,8 +220,9 @@ export function clearLog() {
   eventLog.value = [];
 }
 
+/** Failed reads appear only if their type is chosen. */
 export const shownEvents = computed(() => eventLog.value.filter((e) =>
-  (!typeFilter.value || e.type === typeFilter.value) && (showsSystem.value || !isSystemEvent(e))));
+  (typeFilter.value ? e.type === typeFilter.value : !isFailedRead(e)) && (showsSystem.value || !isSystemEvent(e))));
 
 /**
  * The id of the event `back` places earlier: "5f03a1-300", 200 gives "5f03a1-100".
@@ -247,5 +255,5 @@ export async function loadEarlier() {
   const past = await hint(readEarlier()); // the header shows the state of the connection
   isLoaded = Boolean(past);
   const heard = new Set(eventLog.value.map((e) => e.id));
-  if (past) eventLog.value = [...eventLog.value, ...past.filter((e) => !heard.has(e.id))].slice(0, mostEvents);
+  if (past) eventLog.value = withoutRepeats([...eventLog.value, ...past.filter((e) => !heard.has(e.id))]);
 }

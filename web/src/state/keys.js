@@ -9,7 +9,7 @@ import { pager, useLoad } from './loading.js';
 import { followStream } from './stream.js';
 /** @import { Store, Value } from '../lib/documents.js' */
 
-const ownPrefix = 'firn/'; // shared settings, image channels and configurations
+export const ownPrefix = 'firn/'; // shared settings, image channels and configurations
 export const lockPrefix = 'locks/';
 const afterOwnKeys = `${ownPrefix}\u{10ffff}`;
 const keysPerPage = 100;

@@ -24,7 +24,6 @@ export const pageGroups = {
   cluster: titled('Keys', 'Configurations', 'Services'),
   node: titled('Access', 'Settings', 'Logs', 'API'),
 };
-const pages = Object.values(pageGroups).flat();
 
 /** `of` is the page of the sidebar that each belongs to. @type {Page[]} */
 export const morePages = [
@@ -32,6 +31,7 @@ export const morePages = [
   { name: 'limits', title: 'Limits and schedule', of: 'transfers' },
   { name: 'events', title: 'Events', of: 'logs' },
 ];
+export const allPages = [...Object.values(pageGroups).flat(), ...morePages];
 
 /** @param {string} part */
 function decoded(part) {
@@ -46,7 +46,7 @@ function decoded(part) {
 function readRoute() {
   const { hash } = location;
   const [, name = '', ...parts] = hash.split('/').map(decoded);
-  const page = [...pages, ...morePages].find((p) => p.name === name) ?? pages[0];
+  const page = allPages.find((p) => p.name === name) ?? allPages[0];
   const [part = ''] = parts;
   return { hash, page, parts, part, id: /^[0-9a-f]{64}$/.test(part) ? part : '' };
 }
