@@ -610,12 +610,12 @@ static enum err show_status(struct cli *c, const char *name,
         printf(" is not draining. A drain would copy %s.\n", remaining);
     else
         printf(" is draining, with %s left to copy.\n", remaining);
-    if (has_state(drain, "none") && *api_str(drain, "obstacle") != '\0')
-        term_line(stdout, api_str(drain, "obstacle"));
     print_remaining(stdout, drain);
     (void)print_configs(stdout, drain, UNCOPIED_CONFIGS);
     (void)print_other_losses(stdout, drain,
                              "No other member has these items:", true);
+    if (has_state(drain, "none") && *api_str(drain, "obstacle") != '\0')
+        term_line(stdout, api_str(drain, "obstacle"));
     return ERR_OK;
 }
 

@@ -159,7 +159,7 @@ describe('consumers', { concurrency: true }, () => {
     await admin.quiet('kv', 'set', 'k', 'before');
     await untilLocal(admin, 'k');
     await old.kill9();
-    await admin.api('POST', `/cluster/members/${old.id}/demote`);
+    await admin.api('POST', `/cluster/members/${old.id}/demote?lose_majority=true`);
     await old.restart({ samePort: true });
     await untilLinked(old, admin);
     await until('the node knows of its demotion', () => isConsumer(old));

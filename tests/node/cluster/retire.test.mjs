@@ -269,7 +269,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.restart({ samePort: true });
     await until('the member is back', async () => (await drainOf(a, b)).inventory === 'complete');
 
-    assert.match(await a.output(['cluster', 'drain', '--status', 'b']), /not draining.*\nA drain cannot finish at present, because of the /);
+    assert.match(await a.output(['cluster', 'drain', '--status', 'b']), /not draining[^]*\nA drain cannot finish at present, because of the /);
     const failed = await a.fails(['cluster', 'remove', '--drain', 'b'], code.failed, /The drain of b cannot finish/);
     for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/,
       /document private \(1 value, .*no other member has joined this document/]) assert.match(failed.err, line);

@@ -228,7 +228,7 @@ test('the next cluster of the same founder is not mistaken for the present one',
   const [a, b] = await Promise.all([start(t), start(t)]);
   await b.succeed(['cluster', 'join', await invite(a, 'new')]);
   await b.stop();
-  await a.succeed(['cluster', 'leave']);
+  await a.succeed(['cluster', 'leave', '--yes']);
   const invitation = await invite(a, 'new', 'second');
   await b.restart();
   assert.match((await b.cli(['cluster', 'join', invitation])).err, /firn cluster leave/);
