@@ -226,8 +226,12 @@ void json_in_integer(struct json_in *in, const char *name, uint64_t min,
 
     if (v == NULL)
         return;
-    if (!json_is_integer(v) || number < (json_int_t)min ||
-        number > (json_int_t)max)
+    if (json_is_string(v) && strstr(name, "_bps") != NULL)
+        json_in_refuse(
+            in, name,
+            "the value must be a speed such as 10 MiB/s or 80 Mbit/s");
+    else if (!json_is_integer(v) || number < (json_int_t)min ||
+             number > (json_int_t)max)
         json_in_refuse(in, name,
                        "the value must be an integer from %" PRIu64
                        " to %" PRIu64,

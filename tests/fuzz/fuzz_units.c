@@ -14,8 +14,12 @@ static void check_units(const char *text)
     if (units_parse_size(text, &v) || units_parse_rate(text, &v)) {
         units_format_size(v, written);
         REQUIRE(units_parse_size(written, &again) && again == v);
-        REQUIRE(strstr(text, "bit") == NULL && strstr(text, "Mb") == NULL);
     }
+    /* Bits are never read as bytes. Only a speed accepts them, and only spelled out. */
+    if (units_parse_size(text, &v))
+        REQUIRE(strstr(text, "bit") == NULL && strstr(text, "Mb") == NULL);
+    if (units_parse_rate(text, &v))
+        REQUIRE(strstr(text, "Mb") == NULL || strcasestr(text, "Mbit") != NULL);
     if (units_parse_timeout(text, &v)) {
         units_format_ms(v, written);
         REQUIRE(units_parse_ms(written, &again) && again == v);

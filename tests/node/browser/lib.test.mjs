@@ -19,7 +19,7 @@ import { happenings, hasMoved } from '../../../web/src/lib/happened.js';
 import { advice, parseReadyz, quality } from '../../../web/src/lib/health.js';
 import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
   from '../../../web/src/lib/input.js';
-import { daysText, hoursText, parseSpeed, speedText, whatText, whenText }
+import { daysText, hoursText, speedText, speedValue, whatText, whenText }
   from '../../../web/src/lib/limits.js';
 import { isSystemEvent, titleOf, withEvent, withPeerNames } from '../../../web/src/lib/names.js';
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
@@ -219,13 +219,8 @@ test('what to connect to is recognised', () => {
   assert.equal(connectTo(''), null);
 });
 
-test('speeds are read as they are written, or not at all', () => {
-  const cases = [['', 0], ['0', 0], ['none', 0], ['10 MB/s', 10e6], ['10MB', 10e6],
-    ['80 Mbit/s', 10e6], ['1.5 MiB/s', 1572864], ['1,5 kB', 1500], ['512 KiBps', 524288],
-    ['1 GiB/s', 2 ** 30], ['8 bit/s', 1]];
-  for (const [text, bytes] of cases) assert.equal(parseSpeed(text), bytes, text);
-  for (const text of ['10', 'fast', '-1 MB/s', '10 Mb/s', '1e9 B', '99 GB/s', '0.1 bit/s'])
-    assert.equal(parseSpeed(text), null, text);
+test('a typed speed goes to the node as text, unless it means no limit', () => {
+  assert.deepEqual(['', ' 0', 'None', ' 80 Mbit/s ', '1,5 kB', 'fast'].map(speedValue), [0, 0, 0, '80 Mbit/s', '1.5 kB', 'fast']);
 });
 
 test('times and parts are read as they are written, or not at all', () => {
@@ -239,7 +234,7 @@ test('times and parts are read as they are written, or not at all', () => {
   for (const [text, ranges] of parts) assert.deepEqual(parseParts(text), ranges, text);
 });
 
-test('a speed that was written is read as the same number', () => {
+test('a speed is written exactly, in its roundest unit', () => {
   assert.equal(speedText(10e6, false), '10 MB/s');
   assert.equal(speedText(10e6, true), '80 Mbit/s');
   assert.equal(speedText(2 ** 20, false), '1 MiB/s');
@@ -248,9 +243,6 @@ test('a speed that was written is read as the same number', () => {
     ['500 kB/s', '300 KiB/s', '500 KiB/s', '1.5 MB/s']);
   assert.deepEqual([4e5, 1e6, 2e6].map((bytes) => rate(roundRateUp(bytes, false), false)),
     ['500 KiB/s', '1.00 MiB/s', '2.00 MiB/s']);
-  for (const bytes of [1, 7, 999, 1000, 1024, 1572864, 12345678, 2 ** 33, 2 ** 34])
-    for (const inBits of [false, true])
-      assert.equal(parseSpeed(speedText(bytes, inBits)), bytes);
 });
 
 test('an entry of the week in words', () => {

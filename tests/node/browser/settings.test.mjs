@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { speedText } from '../../../web/src/lib/limits.js';
 import { allowedText, commonSettings, isSetAtRunTime, settingText, subjectOf, subjects } from '../../../web/src/lib/settings.js';
 import { assertAccessible, assertCalm, FIRST_SCREEN, missing, openBrowser, openContext, openPage, overflow, press } from '../lib/browser.mjs';
 import { startNode } from '../lib/cluster.mjs';
@@ -47,6 +48,13 @@ test('the page Settings', { skip: missing }, async (t) => {
     assert.match(await row('images.grace').innerText(), /\s20 min\s/);
     assert.match(await row('limits.upload').innerText(), /\s0 \(no limit\)/);
     await assertAccessible(page);
+  });
+
+  await t.test('the node reads the text of a speed field as the same number', async () => {
+    for (const bytes of [1, 7, 999, 1000, 1024, 1572864, 12345678, 2 ** 33, 2 ** 34]) {
+      const json = { slow_mode_limits: { upload_bytes_per_s: speedText(bytes), download_bytes_per_s: speedText(bytes, true) } };
+      assert.deepEqual(Object.values((await atlas.api('PATCH', '/limits', { json })).slow_mode_limits), [bytes, bytes]);
+    }
   });
 
   await t.test('a subject leads to its group', async () => {

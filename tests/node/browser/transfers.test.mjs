@@ -54,14 +54,14 @@ async function fake(t, routes = {}) {
     'POST /api/v1/transfers': async (q, r) => {
       const body = await bodyOf(q);
       asked.push(['POST', body]);
-      it.answer(r, { status: 202, json: transfer(20, { position: 4, ...body }) });
+      it.answer(r, { status: 202, json: transfer(20, { position: 4, ...body, max_bps: bytesOf(body.max_bps ?? 0) }) });
     },
     ...Object.fromEntries(transfers().map((one) => [
       `PATCH /api/v1/transfers/${one.id}`, async (q, r) => {
         const body = await bodyOf(q);
         asked.push([one.id, body]);
         const now = it.transfers.find((x) => x.id === one.id);
-        Object.assign(now, body);
+        Object.assign(now, body, { max_bps: bytesOf(body.max_bps ?? now.max_bps) });
         it.answer(r, { json: now });
       },
     ])),
@@ -293,11 +293,11 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await last('5f03a1-6', { state: 'running' });
     await chooseFor(page, 9, 'Limit the speed…');
     assert.equal(await page.inputValue('#cap'), '50 MB/s');
-    await page.fill('#cap', '1.5 MiB/s');
+    await page.fill('#cap', '1.5 MB/s');
     await press(page, 'Set limit');
-    await last('5f03a1-9', { max_bps: 1572864 });
+    await last('5f03a1-9', { max_bps: '1.5 MB/s' });
     await unfold(page, 9);
-    await row(page, 9).getByText('at most 1.5 MiB/s').waitFor();
+    await row(page, 9).getByText('at most 1.43 MiB/s').waitFor();
     await row(page, 8).locator('tr').first().dragTo(row(page, 7).locator('tr').first());
     await last('5f03a1-8', { position: 1 });
     assertCalm(page);
@@ -352,7 +352,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await press(page, 'Fetch');
     await until('asked', () => it.asked.length === 1);
     assert.deepEqual(it.asked[0], ['POST', {
-      hash: hashOf(78), max_bps: 10e6, deadline_s: 600, ranges: [[0, 2 ** 24]],
+      hash: hashOf(78), max_bps: '10 MB/s', deadline_s: 600, ranges: [[0, 2 ** 24]],
     }]);
   });
 

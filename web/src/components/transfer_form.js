@@ -7,7 +7,7 @@ import {
 import { baseName, utf8Of } from '../lib/file_names.js';
 import { visible } from '../lib/format.js';
 import { titleOf } from '../lib/names.js';
-import { parseSpeed, speedHint } from '../lib/limits.js';
+import { speedValue } from '../lib/limits.js';
 import { shareOrJoin } from '../lib/problems.js';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -41,10 +41,9 @@ const nothing = {
  *   { wishes?: undefined, error: string }}
  */
 function wishesOf({ tag, priority, cap, time, first }) {
-  const speed = parseSpeed(cap);
+  const speed = speedValue(cap);
   const deadline = parseTime(time);
   const ranges = parseParts(first);
-  if (speed == null) return { error: speedHint };
   if (deadline == null) return { error: timeHint };
   if (ranges == null) return { error: rangesHint };
   /** @type {Rest.TransferStart} */

@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import {
   ago, count, duration, exact, percent, rate, shortHash, size, visible,
 } from '../lib/format.js';
-import { limitRate, parseSpeed, speedHint, speedText } from '../lib/limits.js';
+import { limitRate, speedHint, speedText, speedValue } from '../lib/limits.js';
 import { shareOrJoin, withUnits } from '../lib/problems.js';
 import { holdOf, titleOf } from '../lib/names.js';
 import { doneOf, filesText, percentDone, totalOf } from '../lib/progress.js';
@@ -106,16 +106,14 @@ const limitSpeed = (t) => ask({
     <${SpeedField} id="cap" name="cap" label="Speed limit"
       value=${speedText(t.max_bps, units.value === 'bits')} />`,
   async run(form, _, guard) {
-    const cap = parseSpeed(form.cap);
-    if (cap == null) throw new Error(`“${form.cap}” is not a speed.`);
+    const cap = speedValue(form.cap);
     await guard({
       what: 'The limit', shown: t, read: routes.transfer(t.id), describe: (it) => (it.max_bps ? limitRate(it.max_bps) : 'No limit'),
       async write(condition) {
         for (const id of idsOf(t)) await patchTransfer(id, { max_bps: cap }, id === t.id ? condition : {});
       },
     });
-    say(cap ? `${titleOf(t)}: at most ${limitRate(cap)}`
-      : `${titleOf(t)}: limit removed`);
+    say(cap ? `${titleOf(t)}: at most ${cap}` : `${titleOf(t)}: limit removed`);
   },
 });
 

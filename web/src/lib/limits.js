@@ -7,37 +7,11 @@ export const speedHint = 'Enter a speed such as 10 MiB/s or 80 Mbit/s; ' +
   'leave the field empty for no limit.';
 
 /**
- * A typed speed as the value of a request; the node parses it. An empty text and "none" are no limit, which is 0.
- * @type {(text: string) => string | 0}
+ * A typed speed as the value of a request; the node parses it, also where openapi.yaml names only integers.
+ * An empty text and "none" are no limit, which is 0.
+ * @type {(text: string) => any}
  */
 export const speedValue = (text) => (/^\s*(none|0)?\s*$/i.test(text) ? 0 : text.trim().replace(',', '.'));
-
-// A speed is written "10 MB/s", "80 Mbit/s" or "512 KiB/s". "Mb" is refused: some
-// people mean bits by it and some bytes.
-const written = /^(\d+(?:[.,]\d+)?)\s*([kKmMgG]?)(i?)(B|bit)(?:\/s|ps)?$/;
-/** @type {Record<string, number>} */
-const decimal = { '': 1, k: 1e3, m: 1e6, g: 1e9 };
-/** @type {Record<string, number>} */
-const binary = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
-
-const mostSpeed = 2 ** 34; // the maximum of Rate in openapi.yaml
-
-/**
- * Bytes a second. An empty text, "none" and 0 are no limit, which is 0; null: the
- * text is not a speed.
- * @type {(text: string) => number | null}
- */
-export function parseSpeed(text) {
-  const value = text.trim();
-  if (/^(none|0)?$/i.test(value)) return 0;
-  const found = written.exec(value);
-  if (!found) return null;
-  const [, number, prefix, i, unit] = found;
-  const scale = (i ? binary : decimal)[prefix.toLowerCase()];
-  const bytes = Math.round(
-    (Number(number.replace(',', '.')) * scale) / (unit === 'bit' ? 8 : 1));
-  return bytes > 0 && bytes <= mostSpeed ? bytes : null;
-}
 
 /** @type {Record<'bytes' | 'bits', [number, string][]>} */
 const scales = {
@@ -47,7 +21,7 @@ const scales = {
 };
 
 /**
- * The text that parseSpeed() reads as exactly this number, in the unit in which the number is
+ * The text that the node reads as exactly this number, in the unit in which the number is
  * roundest; '' for no limit. human_limit() in the CLI has the same rule.
  * @type {(bytes: number | undefined, inBits?: boolean) => string}
  */
