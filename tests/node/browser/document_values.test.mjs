@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, missing, openBrowser, openPage, pressSlowly } from '../lib/browser.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until, untilEqual } from '../lib/wait.mjs';
 
@@ -36,6 +36,14 @@ test('a document lists its values, and never the id of this node’s authors', {
   await page.getByRole('link', { name: 'empty' }).click();
   await page.getByText('This document is empty.').waitFor();
   assert.deepEqual((await shownAt(empty)).filter((text) => /Keys4|app\/port/.test(text)), []);
+
+  const { id: unnamed } = await node.api('POST', '/docs', { json: {} });
+  await page.goto(node.url(`/#/docs/${unnamed}`));
+  await page.getByRole('heading', { name: `Unnamed document ${unnamed.slice(0, 8)}` }).waitFor();
+  await page.fill('#rule-text', 'first/');
+  await pressSlowly(page, 'Add', () => page.fill('#rule-text', 'second/'));
+  await page.getByText('The policy was changed').waitFor();
+  assert.equal(await page.inputValue('#rule-text'), 'second/');
 
   // A consumer does not publish its auxiliary authors in node-state.
   await page.route('**/docs/node-state/entries*', (route) => route.fulfill({ json: { items: [], next: null } }));

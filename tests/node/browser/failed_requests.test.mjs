@@ -98,7 +98,7 @@ test('failed requests of the dashboard', { skip: missing }, async (t) => {
   page.on('dialog', (dialog) => dialog.accept()); // leaves an editor with unsaved changes
   const exceptions = [];
   page.on('pageerror', (error) => exceptions.push(error.stack));
-  const errors = page.locator('.notice.error, dialog [role=alert], .form-error, .upload .transfer-error');
+  const errors = page.locator('.notice.error, dialog [role=alert], .form-error, .value-card .problem, .upload .transfer-error');
   const notices = page.locator('.notice.info');
   let [count, unused] = [0, null];
 

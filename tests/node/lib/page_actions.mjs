@@ -145,6 +145,15 @@ export const actions = {
     await node.api('PUT', `/cluster/kv/${name}`, { body: Buffer.from('a') });
     return { at: `keys/key/${name}`, steps: [/^Delete/], confirm: 'Delete', state: () => exists(node, `/cluster/kv/${name}`), usual: false };
   },
+  async 'add a key to a document'({ node, name }) {
+    const { id } = await node.api('POST', '/docs', { json: { name } });
+    return { at: `docs/${id}`, steps: ['New key', { Key: 'a', Value: 'b' }, 'Save'], state: () => exists(node, `/docs/${id}/entries/a`), usual: true };
+  },
+  async 'delete a key of a document'({ node, name }) {
+    const { id } = await node.api('POST', '/docs', { json: { name } });
+    await node.api('PUT', `/docs/${id}/entries/a`, { body: 'b' });
+    return { at: `docs/${id}`, steps: ['a', /^Delete/], confirm: 'Delete', state: () => exists(node, `/docs/${id}/entries/a`), usual: false };
+  },
   async 'remove a document'({ node, name }) {
     const { id } = await node.api('POST', '/docs', { json: { name } });
     return { at: `docs/${id}`, steps: ['Remove…'], confirm: 'Remove', state: () => exists(node, `/docs/${id}`), usual: false };

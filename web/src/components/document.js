@@ -249,7 +249,7 @@ function AddRule({ rules }) {
         onChange=${withText(setKind)}>
         <option value="prefix">Keys that begin with</option>
         <option value="key">The key</option></select>
-      <label class="offscreen" for="rule-text">Key</label>
+      <label class="offscreen" for="rule-text">Key or prefix</label>
       <input id="rule-text" class="search" type="text" autocomplete="off"
         spellcheck=${false} placeholder="images/" value=${text}
         onInput=${withText(setText)} />
