@@ -159,6 +159,9 @@ export const dialogs = {
     ...await rollout(it), steps: [`More for the rollout of ${it.name}:stable`, 'Change targets…', { 'Labels of the targets': 'role=mine' }], mine: 'mine' }),
   'rollouts: Remove the rollout of *?': async (it) => ({
     ...await rollout(it), steps: [`More for the rollout of ${it.name}:stable`, 'Remove…'], mine: null }),
+  'rollouts: Remove the rollout of *? # with a new preload': async (it) => ({
+    ...await rollout(it), steps: [`More for the rollout of ${it.name}:stable`, 'Remove…'], mine: null,
+    alter: () => it.node.api('PATCH', rolloutPath(it.name), { json: { preload: '3' } }), now: /Preload of 3/ }),
 
   'config_page: Roll back * to revision *?': async (it) => ({
     ...await configuration(it), steps: ['Roll back to revision 1', { 'Message (optional)': 'Too slow' }], mine: 4 }),

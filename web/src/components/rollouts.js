@@ -51,11 +51,12 @@ function selectorOf(form) {
   return { nodes: form.getAll('nodes') };
 }
 
-/** Changes the rollout of a channel, if its targets are still those of `shown`.
+/** Changes the rollout of a channel, if its targets and its preload are still those of `shown`.
  * @type {(guard: Guard, method: string, of: { name: string, channel?: string }, shown: Rest.Rollout | null, body?: object) => Promise<unknown>} */
 const changeRule = (guard, method, of, shown, body) => edit(guard({
   what: `The rollout of ${of.name}:${of.channel}`, shown, read: routes.rollout(of), wanted: body ? undefined : '',
-  describe: (rule) => `Targets: ${targetsText(rule, Infinity)}`, write: (condition) => call(method, routes.rollout(of), body, condition),
+  describe: (rule) => `Targets: ${targetsText(rule, Infinity)}${rule.preloading ? `\nPreload of ${rule.version}` : ''}`,
+  write: (condition) => call(method, routes.rollout(of), body, condition),
 }));
 
 /** @param {{ name?: string }} props */
