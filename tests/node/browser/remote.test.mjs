@@ -82,6 +82,7 @@ test('a first session from a workstation', { skip: missing || hostsMissing || ne
 
     await press(page, 'Create cluster');
     await press(dialog, 'Create');
+    await press(dialog, 'Create invitation');
     await birch.succeed((await copied(dialog.locator('.command'))).split(' ').slice(1));
     await shows(dialog, 'birch has joined');
     await press(dialog, 'Close');
