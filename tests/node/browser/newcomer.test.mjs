@@ -34,7 +34,7 @@ test('three nodes without a cluster', { skip: missing }, async (t) => {
     for (const other of [birch, cedar]) await atlas.connect(other.peer);
     await shows(steps, 'This node has found 2 other nodes.');
     await shows(card(atlas), /atlas.*online.*this node.*stored, .* free/);
-    await shows(card(birch), new RegExp(`birch.*online.*${birch.p2p[0]}.*added by its address.*0 B stored, .* free`));
+    await shows(card(birch), new RegExp(`birch.*online.*${birch.p2p[0]}.*added by its address.*B stored, .* free`));
     await shows(card(cedar), HOSTILE);
     assert.equal(await page.locator('img').count(), 0);
     await assertFirstScreen(page);

@@ -29,10 +29,12 @@ const reload = (page) => page.evaluate(() => document.dispatchEvent(new Event('v
 async function releasingCluster(scope, count, problems) {
   const routes = { 'GET /api/v1/findings': (_, to) => fake.answer(to, findings(problems)) };
   const rollouts = Object.entries({ old: 'waiting', next: 'paused', stable: 'running' }).map(([channel, state]) => ({
-    kind: 'image', name: 'debian', channel, version: '13', state, size: 1000, where: {}, preloading: true, remaining_s: 4000,
+    kind: 'image', name: 'debian', channel, version: '13', state, phase: state, size: 1000, where: {}, preloading: true, remaining_s: 4000,
+    percent: 44, bytes_done: 440 * count, bytes_total: 1000 * count,
     summary: `1 of ${count} targets have debian:13.`, bytes_fetched: 1000, bytes_from_consumers: 600,
     targets: Array.from({ length: count }, (_, n) =>
-      ({ node: nodeId(n), state: n === 1 ? 'done' : 'pending', bytes_done: state === 'running' ? 440 : 0, sources: [] })),
+      ({ node: nodeId(n), state: n === 1 ? 'done' : 'pending', phase: n === 1 ? 'done' : 'downloading',
+        bytes_done: state === 'running' ? 440 : 0, sources: [] })),
   }));
   routes['GET /api/v1/rollouts'] = { json: { items: rollouts, next: null } };
   for (const json of rollouts) routes[`GET /api/v1/images/debian/${json.channel}/rollout`] = { json };
@@ -168,14 +170,14 @@ test('the map', { skip: missing }, async (t) => {
     await page.setViewportSize({ width: 360, height: 1200 });
     await until('the cards form a column', () => page.locator('.node-card').evaluateAll((all) => all.every((it) => it.offsetLeft === all[0].offsetLeft)));
     assert.equal(new Set((await names()).filter(Boolean)).size, 6);
-    for (const member of [members[1], members[0]]) {
+    for (const member of [members[1], members[2]]) {
       await mark(page, member).tap();
       await isChosen(member);
     }
     assert.equal(new URL(page.url()).hash, '');
     await assertAccessible(page);
-    await mark(page, members[0]).tap();
-    await page.waitForURL(`**/#/nodes/${members[0].id}`);
+    await mark(page, members[2]).tap();
+    await page.waitForURL(`**/#/nodes/${members[2].id}`);
   });
 
   await t.test('calls a neighbour a non-member only in a cluster', async (tt) => {
