@@ -138,7 +138,7 @@ test('the client applies transactions and deletes by prefix', async (t) => {
   await leader.api('PATCH', '/cluster/settings', { json: { values: { 'images.grace': '5m' } } });
   assert.equal((await follower.api('DELETE', '/cluster/kv?prefix=fir')).deleted, 0);
   await follower.quiet('kv', 'rm', '--prefix', '', '--all');
-  assert.deepEqual(Object.keys(await list('')), ['firn/settings/images.grace']);
+  assert.deepEqual(Object.keys(await list('')), ['firn/settings-change', 'firn/settings/images.grace']);
 });
 
 test('channels and settings work while the user keys are at their limit', async (t) => {
