@@ -27,7 +27,7 @@ struct prevailing {
     unsigned rank[CONFIG_MAX_SETTINGS];
 };
 
-struct prediction {
+struct setting_forecast {
     struct daemon *daemon;
     const struct shared_change *changes;
     size_t changes_len;
@@ -49,7 +49,7 @@ struct prediction {
 
 /* ---- the inputs -----------------------------------------------------------*/
 
-static enum err read_stored(struct prediction *p, struct slice entries)
+static enum err read_stored(struct setting_forecast *p, struct slice entries)
 {
     char name[SHARED_LABEL_SIZE];
     struct kv_entry e;
@@ -80,7 +80,7 @@ static enum err read_stored(struct prediction *p, struct slice entries)
     return ERR_OK;
 }
 
-static enum err read_labels(struct prediction *p)
+static enum err read_labels(struct setting_forecast *p)
 {
     char *rest, *line;
     enum err e;
@@ -97,7 +97,7 @@ static enum err read_labels(struct prediction *p)
 }
 
 /* This node's own report may be a tick old. */
-static enum err read_local(struct prediction *p)
+static enum err read_local(struct setting_forecast *p)
 {
     const struct host_report *report = host_reports_find(
         p->daemon->fleet->reports, &p->host.id, LOCAL_SETTINGS_REPORT);
@@ -118,13 +118,13 @@ static enum err read_local(struct prediction *p)
 
 /* ---- one member -----------------------------------------------------------*/
 
-static unsigned rank_on_member(const struct prediction *p,
+static unsigned rank_on_member(const struct setting_forecast *p,
                                const struct shared_change *v)
 {
     return shared_rank(v->label, &p->labels, &p->host.id);
 }
 
-static bool is_selected(const struct prediction *p)
+static bool is_selected(const struct setting_forecast *p)
 {
     for (size_t i = 0; i < p->changes_len; i++)
         if (rank_on_member(p, &p->changes[i]) > 0)
@@ -141,7 +141,7 @@ static void offer_value(struct prevailing *to, const struct shared_change *v,
     to->at[v->at] = v;
 }
 
-static void find_prevailing(struct prediction *p)
+static void find_prevailing(struct setting_forecast *p)
 {
     p->before = p->after = (struct prevailing){0};
     for (size_t i = 0; i < p->stored_len; i++) {
@@ -159,7 +159,7 @@ static void find_prevailing(struct prediction *p)
 }
 
 /* The errors are those of config_check(). */
-static enum err check_combination(const struct prediction *p,
+static enum err check_combination(const struct setting_forecast *p,
                                   const struct prevailing *shared,
                                   struct errmsg *em)
 {
@@ -174,8 +174,8 @@ static enum err check_combination(const struct prediction *p,
 
 /* Returns a change that causes a conflict, or NULL. An existing conflict, as after an edit of the
  * member's file, blocks only new values of the settings that it concerns. */
-static const struct shared_change *find_conflict(const struct prediction *p,
-                                                 struct errmsg *why)
+static const struct shared_change *
+find_conflict(const struct setting_forecast *p, struct errmsg *why)
 {
     bool is_new;
 
@@ -194,7 +194,7 @@ static const struct shared_change *find_conflict(const struct prediction *p,
 }
 
 /* Returns true, and explains in `why`, if another value takes precedence over `v`. */
-static bool is_overridden(const struct prediction *p,
+static bool is_overridden(const struct setting_forecast *p,
                           const struct shared_change *v, struct errmsg *why)
 {
     const struct setting *s = &config_settings[v->at];
@@ -231,7 +231,7 @@ static bool is_overridden(const struct prediction *p,
     return true;
 }
 
-static void list_not_applied(struct prediction *p,
+static void list_not_applied(struct setting_forecast *p,
                              const struct shared_change *v, const char *why)
 {
     struct setting_effects *out = p->effects;
@@ -245,7 +245,7 @@ static void list_not_applied(struct prediction *p,
 }
 
 /* A consumer is not trusted, so its report alone does not block a change for other members. */
-static enum err note_conflict(struct prediction *p,
+static enum err note_conflict(struct setting_forecast *p,
                               const struct shared_change *v, const char *why,
                               struct errmsg *em)
 {
@@ -259,7 +259,7 @@ static enum err note_conflict(struct prediction *p,
     return ERR_REFUSED;
 }
 
-static enum err examine_member(struct prediction *p, struct errmsg *em)
+static enum err examine_member(struct setting_forecast *p, struct errmsg *em)
 {
     const struct shared_change *v;
     struct errmsg why = {0};
@@ -289,7 +289,7 @@ static enum err examine_member(struct prediction *p, struct errmsg *em)
 
 /* ---- all members ----------------------------------------------------------*/
 
-static enum err examine_members(struct prediction *p, struct errmsg *em)
+static enum err examine_members(struct setting_forecast *p, struct errmsg *em)
 {
     const struct cluster_member *m;
     enum err e = ERR_OK;
@@ -316,7 +316,7 @@ enum err setting_effects_predict(struct daemon *d, struct slice entries,
                                  size_t len, struct setting_effects *out,
                                  struct errmsg *em)
 {
-    struct prediction *p = calloc(1, sizeof *p);
+    struct setting_forecast *p = calloc(1, sizeof *p);
     enum err e;
 
     json_decref(out->not_applied);

@@ -672,7 +672,7 @@ static void name_changes(struct call *c, const struct change_job *job)
 
         text[sizeof text - sizeof " ..."] = '\0';
         last = strrchr(text, ' ');
-        strcpy(last != NULL ? last : strchr(text, '='), " ...");
+        memcpy(last != NULL ? last : strchr(text, '='), " ...", sizeof " ...");
     }
     call_name_object(c, *label != '\0' ? label : "all nodes");
     call_name_change(c, "%s", text);

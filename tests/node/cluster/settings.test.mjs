@@ -149,6 +149,8 @@ test('a long list of values is written completely, and the last value of a key c
   await a.api('PATCH', '/cluster/settings', { json: { items } });
   const pairs = (list) => list.filter(({ value }) => value).map(({ label, value }) => `${label} ${value}`).sort();
   assert.deepEqual(pairs((await a.api('GET', '/cluster/settings')).items), pairs(items.slice(100)));
+  const [line] = (await a.api('GET', '/audit?action=changeSharedSettings')).items;
+  assert.match(`${line.object}: ${line.change}`, /^several labels: (images\.grace )+\.\.\.$/);
 });
 
 test('a conflicting shared setting is reported until it is withdrawn, and blocks no other', async (t) => {
