@@ -53,7 +53,7 @@ const VIEWS = {
   '/remote': (remote) => [pick(remote, 'enabled')],
   '/cluster': ({ state, name, members = [] }) => [`${state} ${name}`, ...members.map((it) => pick(it, 'id consumer'))],
   '/services': each('name'),
-  '/limits': (limits) => [JSON.stringify({ ...limits, now: undefined })],
+  '/limits': (limits) => [JSON.stringify({ ...limits, now: undefined, clock: undefined })],
   '/schedules': ({ items }) => items.map((item) => JSON.stringify(item)),
   '/peers': ({ items }) => items.filter((peer) => peer.pinned || peer.banned).map((peer) => pick(peer, 'id pinned banned')),
 };
