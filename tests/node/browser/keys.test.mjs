@@ -208,6 +208,8 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
   const change = async (name, value, label) => {
     await press(`Change ${name}`);
     await dialog.getByLabel('Apply to').selectOption({ label });
+    // The value of another node arrives later, and would end the selection that fill() replaces.
+    await until('the field has the current value', () => dialog.getByLabel('Value').inputValue());
     await dialog.getByLabel('Value').fill(value);
     await press('Save');
   };
