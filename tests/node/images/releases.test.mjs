@@ -373,9 +373,9 @@ describe('rollouts', { concurrency: 3 }, () => {
     const path = '/api/v1/images/pick/stable/rollout';
     const names = (rollout) => rollout.targets.map(({ name }) => name);
     await images('promote', 'pick:1', 'stable');
-    for (const [json, status] of [[{ nodes: [] }, 400], [{ nodes: [1] }, 400], [{ nodes: ['pick1\npick'] }, 400],
+    for (const [json, expected] of [[{ nodes: [] }, 400], [{ nodes: [1] }, 400], [{ nodes: ['pick1\npick'] }, 400],
       [{ nodes: ['pick1'], where: {} }, 400], [{ nodes: ['pick1', 'typo'] }, 409], [{ nodes: Array(1001).fill('pick1') }, 409]])
-      assert.equal((await hub.call('PUT', path, { json })).status, status, JSON.stringify(json).slice(0, 50));
+      assert.equal((await hub.call('PUT', path, { json })).status, expected, JSON.stringify(json).slice(0, 50));
     assert.equal((await hub.call('GET', path)).status, 404);
 
     const { body } = await hub.call('PUT', `${path}?wait=40`, { json: { nodes: ['pick1', two.id.slice(0, 10), one.id] } });
