@@ -35,7 +35,8 @@ test('three nodes without a cluster', { skip: missing }, async (t) => {
     await shows(steps, 'This node has found 2 other nodes.');
     await shows(card(atlas), /atlas.*online.*this node.*stored, .* free/);
     await shows(card(birch), new RegExp(`birch.*online.*${birch.p2p[0]}.*added by its address.*B stored, .* free`));
-    await shows(card(cedar), HOSTILE);
+    await shows(card(cedar), /^<img src.*…w+online/);
+    assert.ok((await card(cedar).getAttribute('title')).startsWith(HOSTILE));
     assert.equal(await page.locator('img').count(), 0);
     await assertFirstScreen(page);
     for (const colorScheme of ['dark', 'light']) {

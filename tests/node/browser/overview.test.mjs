@@ -65,7 +65,8 @@ test('the frame and the overview', { skip: missing }, async (t) => {
       await route.continue();
     }, { times: 1 });
     await page.locator('input[type=file]:not([webkitdirectory])').first().setInputFiles({ name: 'late', mimeType: 'text/plain', buffer: pattern(200) });
-    await until('the upload has arrived', async () => (await atlas.blobs()).items.length === 2);
+    await page.locator('.upload[data-state=done]').waitFor();
+    assert.equal((await atlas.blobs()).items.length, 2);
     assert.ok(await page.evaluate(() => document.hidden));
     for (const it of (await atlas.blobs()).items) await atlas.remove(it.hash, { force: true });
     await setHidden(page, false);
@@ -84,12 +85,12 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await page.evaluate(() => scrollTo(0, 0));
   });
 
-  await t.test('the tiles count a folder once, with the true size of its files', async () => {
+  await t.test('the tiles count a folder once', async () => {
     const dir = join(tempDir(t), 'orbit photos');
     mkdirSync(dir);
     for (const n of [1, 2, 3]) writeFileSync(join(dir, `${n}.jpg`), pattern(n * 10_240));
     await atlas.quiet('send', dir);
-    await tile('Files', /Files1\s*60\.0 KiB/);
+    await tile('Files', /Files1\s*on this node/);
     await page.locator('.happened', { hasText: 'orbit photos was added' }).waitFor();
   });
 
@@ -179,7 +180,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   await t.test('the tile counts the files of the cluster, whichever member stores them', async () => {
     await tile('Files', /Files1\s/);
     for (const [i, node] of others.entries()) await node.api('PUT', `/files/elsewhere${i}`, { body: pattern(10) });
-    await tile('Files', /Files3\s/);
+    await tile('Files', /Files3\s*in the cluster/);
     for (const [i, node] of others.entries()) await node.api('DELETE', `/files/elsewhere${i}`);
     await tile('Files', /Files1\s/);
   });

@@ -53,8 +53,8 @@ function FilesTile({ total }) {
     { on: ['file'], keys: [isConsumer.value] });
   const names = isConsumer.value ? total?.items : list?.names;
   return html`
-    <${Tile} name="Files" page="files" icon="folder" figure=${total && names != null ? numberText(names) : null}>
-      ${size(total?.bytes)} on this node</${Tile}>`;
+    <${Tile} name="Files" page="files" icon="folder" figure=${names == null ? null : numberText(names)}>
+      ${isConsumer.value || node.value?.cluster.state === 'none' ? 'on this node' : 'in the cluster'}</${Tile}>`;
 }
 
 function StorageTile() {
