@@ -60,6 +60,7 @@ async function tour(t, user) {
     await a.open('Nodes');
     await a.press('Create cluster');
     await a.press('Create', a.dialog);
+    await a.press('Create invitation', a.dialog);
     await a.sees('Waiting for the node');
     await b.open('Nodes');
     await b.press('Join cluster');
