@@ -89,7 +89,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
   await t.test('a file is found, and sent to another node', async () => {
     await page.keyboard.press('/');
     await page.keyboard.type('report');
-    await page.locator('.find-list a').waitFor();
+    await page.locator('.find-list a', { hasText: 'report.odt' }).waitFor();
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('Enter');
     await page.locator('.drawer h2', { hasText: 'report.odt' }).waitFor();
