@@ -47,7 +47,7 @@ set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_a
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.
 set(computing auth/non_member
-  blobs/base blobs/collections blobs/sizes browser/dist browser/keyboard
+  blobs/base blobs/collections blobs/sizes browser/conflicts browser/dist browser/keyboard
   cli/basics cli/collections docs/api docs/crash images/vm programs/library
   released_cluster released_early_cluster status/daemon)
 set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources blobs/swarm
@@ -63,7 +63,7 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   configs/stages images/host_reports status/stalled_disk cli/watch http/streams network/flows
   http/fleet)
 # These begin first, or they would run alone at the end.
-set(longest blobs/crash browser/tour images/vm network/mesh network/relay released_cluster
+set(longest blobs/crash browser/conflicts browser/tour images/vm network/mesh network/relay released_cluster
   released_early_cluster released_rollouts)
 
 # ---- fixtures ------------------------------------------------------------------

@@ -131,6 +131,10 @@ static enum err read_label(struct cli *c, const struct opts *o, json_t **out,
         if (e != ERR_OK)
             return e;
         *out = json_sprintf("id=%s", api_str(node, "id"));
+        /* The value is a key of the cluster, which a forwarded request may not write. */
+        e = http_choose_node(c->http, NULL);
+        if (e != ERR_OK)
+            return e;
     }
     /* A label that is not UTF-8 has no JSON form. */
     return *out != NULL ? ERR_OK : ERR_INVALID;
@@ -178,11 +182,8 @@ static void advise_after_refusal(const struct cli *c, const char *label,
                                  struct errmsg *em)
 {
     if (strcmp(c->problem, "only_here") == 0 && c->node != NULL)
-        err_set(em,
-                "Settings cannot be changed through another node.\n"
-                "Run the command without --node%s%s.",
-                label != NULL ? ", and with --label=" : "",
-                label != NULL ? shell_word(label).text : "");
+        err_set(em, "Settings cannot be changed through another node.\n"
+                    "Run the command without --node.");
     else if (strcmp(c->problem, "cluster_consumer") == 0 && label != NULL)
         err_set(em,
                 "This node is a consumer, so it cannot store settings.\n"
@@ -304,8 +305,10 @@ static const struct cmd config_subcommands[] = {
      .synopsis = "NAME=VALUE...",
      .summary = "change settings of one or more nodes",
      .help =
-         "Change settings of this node or, with --all or --label, of several\n"
-         "nodes. The values are stored in the cluster, so the command needs a\n"
+         "Change settings of this node, of the member that --node names, or,\n"
+         "with --all or --label, of several nodes.\n"
+         "\n"
+         "The values are stored in the cluster, so the command needs a\n"
          "cluster with a member list; `firn cluster new` creates one. Only\n"
          "the settings that `firnd --help-settings` marks as shared can be\n"
          "set. Most take effect immediately; the command reports those that\n"

@@ -213,10 +213,12 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
             consensus_is_responsive(c, &s->node))
             continue;
         node_id_short(&s->node, id);
-        snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s%s",
-                 id, hosts_name(daemon->hosts, &s->node),
-                 node_is_outdated(n, &s->node)
-                     ? ", which is refused until it is upgraded"
-                     : "");
+        snprintf(
+            em->text + len, sizeof em->text - len, "; missing: %s %s%s", id,
+            node_is_member(n, &s->node) ? hosts_name(daemon->hosts, &s->node)
+                                        : "(removed)",
+            node_is_outdated(n, &s->node)
+                ? ", which is refused until it is upgraded"
+                : "");
     }
 }

@@ -210,8 +210,7 @@
       "Choose another name, or delete the existing token first.")              \
     X(CLUSTER_NOT_FOUND, "cluster_not_found", 404, false,                      \
       "The cluster, member or invitation does not exist",                      \
-      "GET /api/v1/cluster shows the node's cluster, and POST "                \
-      "/api/v1/cluster creates one.")                                          \
+      "GET /api/v1/cluster shows the node's cluster and its members.")         \
     X(CLUSTER_EXISTS, "cluster_exists", 409, false,                            \
       "This node is already in a cluster",                                     \
       "To leave the cluster, send DELETE /api/v1/cluster.")                    \

@@ -289,6 +289,25 @@ static enum err examine_member(struct setting_forecast *p, struct errmsg *em)
 
 /* ---- all members ----------------------------------------------------------*/
 
+/* A value for one node can precede that node's admission, but only under its complete id. */
+static enum err check_unmatched(const struct setting_forecast *p,
+                                struct errmsg *em)
+{
+    for (size_t i = 0; i < p->changes_len; i++) {
+        const struct shared_change *v = &p->changes[i];
+
+        if (!v->must_apply ||
+            strlen(v->label) == strlen("id=") + NODE_ID_HEX_SIZE - 1)
+            continue;
+        err_set(em,
+                "The label %s selects no node, because it needs the complete "
+                "id of one. In `firn`, select a node with --node NAME.",
+                v->label);
+        return ERR_REFUSED;
+    }
+    return ERR_OK;
+}
+
 static enum err examine_members(struct setting_forecast *p, struct errmsg *em)
 {
     const struct cluster_member *m;
@@ -305,6 +324,8 @@ static enum err examine_members(struct setting_forecast *p, struct errmsg *em)
         if (e == ERR_OK)
             e = examine_member(p, em);
     }
+    if (e == ERR_OK && p->selected == 0)
+        return check_unmatched(p, em);
     if (e != ERR_OK || p->conflicts == 0 || p->conflicts < p->selected)
         return e;
     *em = p->conflict;

@@ -96,8 +96,8 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
   await t.test('an image shows which node holds each version', async () => {
     const { hash } = await add('disk.raw', 4);
     await attic.api('PUT', '/images/debian/12.5', { json: { hash } });
-    await goTo(page, 'Images');
-    await page.getByRole('link', { name: 'debian' }).click();
+    await page.fill('#find', 'debian:12');
+    await page.locator('.find-list').getByRole('link', { name: 'debian' }).click();
     await page.getByRole('heading', { name: 'Boot debian:12.5' }).waitFor();
     await press('Change placement');
     await page.getByRole('dialog').getByLabel('Placement').selectOption('all');

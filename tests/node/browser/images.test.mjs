@@ -22,8 +22,9 @@ test('the suggested version and the latest version', () => {
 });
 
 test('a rollback offers the previous version, and then the lower ones', () => {
-  const choices = (current, previous) => rollbackChoices(current, ['1', '5', '7'].map((version) => ({ version })), previous);
+  const choices = (current, ...rest) => rollbackChoices(current, ['1', '5', '7'].map((version) => ({ version })), ...rest);
   assert.deepEqual([choices('7', '1'), choices('1', '7'), choices('7'), choices('1')], [['1', '5'], ['7'], ['5', '1'], []]);
+  assert.deepEqual(choices('1', '5', { moves: ['5', '7', '6', '1', null].map((from) => ({ from })) }), ['5', '7']);
 });
 
 test('deleting frees only the replicas that nothing else keeps', () => {

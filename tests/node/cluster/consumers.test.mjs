@@ -41,9 +41,10 @@ describe('consumers', { concurrency: true }, () => {
     await untilLinked(a, worker);
     assert.match((await worker.cli(setting)).err, new RegExp(`not a consumer, with ${label}`));
     const owner = { env: { FIRN_TOKEN: a.ownerToken() } };
-    assert.match((await a.cli(['--node', worker.id, ...setting], owner)).err,
-      new RegExp(`without --node, and with ${label}`));
-    await until('the setting is stored', async () => (await a.cli([...setting, label])).code === 0);
+    assert.match((await a.cli(['--node', worker.id, ...setting, '--all'], owner)).err, /without --node/);
+    await a.fails([...setting, '--label=id=worker'], 1, /id=worker selects no node/);
+    await until('the setting is stored', async () => (await a.cli(['--node', worker.id, ...setting], owner)).code === 0);
+    assert.deepEqual((await a.api('GET', '/cluster/settings')).items.map((it) => `--label=${it.label}`), [label]);
     await until('the consumer applies the setting', async () =>
       /debug/.test((await worker.cli(['config', 'ls', 'log.level'])).out));
 

@@ -70,7 +70,7 @@ const twice = (sendOnce) => async (request) => {
 };
 
 describe('a fleet over REST', { skip: hostsMissing || lacking('jq'), concurrency: 2 }, () => {
-  test('the commands of the guide work as printed, also after the first member has failed', async (t) => {
+  test('the commands of the guide work as printed, also twice and after the first member has failed', async (t) => {
     const nodes = await startMachines(t);
     const cwd = tempDir(t);
     writeFileSync(join(cwd, 'disk.img'), disks[0]);
@@ -80,7 +80,9 @@ describe('a fleet over REST', { skip: hostsMissing || lacking('jq'), concurrency
     await shell.expect(`sudo() { "$@"; }; ssh() {
       case $1 in ${Object.values(nodes).map(({ name, dir, socket }) => `${name}) dir=${dir} socket=${socket} ;;`).join(' ')} esac
       local line="\${*:2}"; line=\${line//\\/run\\/firn\\/firn.sock/$socket}; (eval "\${line//\\/var\\/lib\\/firn/$dir}"); }`);
-    for (const { text, shown } of commandsOfPage(readFileSync(local('../../../docs/fleet.md'), 'utf8'))) {
+    // The set-up runs twice.
+    const guide = readFileSync(local('../../../docs/fleet.md'), 'utf8');
+    for (const { text, shown } of commandsOfPage(guide.split('## Release an image')[0] + guide)) {
       if (text.startsWith('ID=')) {
         await nodes.atlas.kill9();
         await untilEqual(async () => Promise.all([nodes.birch, nodes.cedar].map(async (node) =>

@@ -55,10 +55,11 @@ async function search(text) {
    * @type {(list: (filter: Query) => Path<Page<{ name: string }>>) => Promise<string[]>} */
   const namesIn = async (list) => [...new Set((await items(call('GET', list({ limit: 1000 })))).map((it) => it.name))]
     .filter((name) => name.toLowerCase().includes(low));
+  const [imageName, imageWord = ''] = text.split(':');
   const hasKeys = node.value?.cluster.state === 'member';
   const [machines, images, files, blobs, docs, configs, services, settings, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
-    items(call('GET', routes.images({ q: text }))),
+    items(call('GET', routes.images({ q: imageName }))),
     items(readFiles('', { q: text, limit: mostHits })),
     items(call('GET', routes.filesHere({ q: text, limit: mostHits, sort: 'added', order: 'desc' }))),
     items(call('GET', routes.docs({ limit: 1000 }))),
@@ -76,7 +77,7 @@ async function search(text) {
     allPages.filter(({ title }) => hasWords(title, low))
       .map(({ name, title }) => ({ href: hrefOf(name), kind: 'Page', text: title })),
     named(machines, 'nodes', 'Node'),
-    [...new Set(images.map((it) => it.name))]
+    [...new Set(images.filter((it) => [it.version, ...it.channels].some((word) => word.startsWith(imageWord))).map((it) => it.name))]
       .map((name) => ({ href: hrefOf('images', name), kind: 'Image', text: name })),
     files.map((it) => ({ href: fileHref(nameBytes(it)), kind: it.kind === 'folder' ? 'Folder' : 'File', text: visible(it.name) })),
     blobs.filter((it) => !holdsText(it) && !files.some(({ hash }) => hash === it.hash))

@@ -15,14 +15,16 @@ export const refOf = (im) => `${im.name}:${im.version}`;
 export const nodeName = (it) => visible(it.name) || shortHash(it.node);
 
 /**
- * The versions that a rollback from `current` offers: the previous one, if the node names it, and then the lower
- * ones in descending order.
- * @type {(current: string, versions: Rest.Image[], previous?: string) => string[]}
+ * The versions that a rollback from `current` offers: the previous one, if the node names it, the channel's other former
+ * versions, and then the lower ones in descending order.
+ * @type {(current: string, versions: Rest.Image[], previous?: string, history?: Rest.ChannelHistory) => string[]}
  */
-export function rollbackChoices(current, versions, previous) {
+export function rollbackChoices(current, versions, previous, history) {
   const names = versions.map((it) => it.version);
   const lower = names.slice(0, Math.max(0, names.indexOf(current))).reverse();
-  return [...new Set(previous ? [previous, ...lower] : lower)];
+  // Without a previous version, the first choice must not be one that the channel was rolled back from.
+  const former = previous ? [previous, ...history?.moves.map((it) => it.from ?? '') ?? []] : [];
+  return [...new Set([...former.filter((it) => it !== current && names.includes(it)), ...lower])];
 }
 
 /** "a, b, c and 4 more". @type {(names: string[], most?: number) => string} */

@@ -193,10 +193,11 @@ export async function rollBack(name, channel) {
   if (preload?.preloading && (preload.attended || preload.promotion === false)) return endPreload(preload);
   const im = await call('GET', routes.image(name, channel));
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
-  const rollback = history.some((it) => it.channel === channel && it.previous)
+  const own = history.find((it) => it.channel === channel);
+  const rollback = own?.previous
     ? await find(call('GET', routes.channelRollback(name, channel, { from: im.version })), 'no_previous_version', 'image_not_found') : null;
   const previous = rollback?.previous.version;
-  const choices = rollbackChoices(im.version, versions, previous);
+  const choices = rollbackChoices(im.version, versions, previous, own);
   if (!choices.length) throw new Error('No earlier version exists.');
   const needsKey = isSignedImage(versions) || await readIsProtected('image', name);
   return ask({
