@@ -11,7 +11,6 @@ import { followStream } from './stream.js';
 
 export const ownPrefix = 'firn/'; // shared settings, image channels and configurations
 export const lockPrefix = 'locks/';
-const afterOwnKeys = `${ownPrefix}\u{10ffff}`;
 const keysPerPage = 100;
 const mostBytes = 64 * 1024;
 
@@ -40,9 +39,9 @@ export const prefix = signal('');
 export const showsOwnKeys = signal(false);
 
 export const keys = pager(async (cursor) => {
-  /** @param {string | null} key */
+  /** @param {string} key */
   const isHidden = (key) =>
-    !showsOwnKeys.value && !prefix.value.startsWith(ownPrefix) && key?.startsWith(ownPrefix);
+    !showsOwnKeys.value && !prefix.value.startsWith(ownPrefix) && key.startsWith(ownPrefix);
   /** @type {Rest.Key[]} */
   const items = [];
   /** @type {string | null} */
@@ -53,9 +52,8 @@ export const keys = pager(async (cursor) => {
     const page = await call('GET',
       routes.kvList({ prefix: prefix.value, cursor: next, limit: keysPerPage - items.length }));
     items.push(...page.items.filter(({ key }) => !isHidden(key)));
-    next = isHidden(page.next) ? afterOwnKeys : page.next;
-    isFilled = items.length === keysPerPage || (items.length > 0 && next === page.next &&
-      !page.items.some(({ key }) => isHidden(key)));
+    ({ next } = page);
+    isFilled = items.length === keysPerPage || (items.length > 0 && !page.items.some(({ key }) => isHidden(key)));
   }
   return { items, next };
 });
