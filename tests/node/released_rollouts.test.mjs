@@ -89,7 +89,9 @@ async function releaseImages(jobs, hosts) {
     }
     const [next, nextOptions] = jobs[(i + 1) % jobs.length];
     await until('the next node has the move', async () => (await next.api('GET', '/images/web/stable')).version === `${i + 1}.1`);
-    await next.succeed(['images', 'rollback', 'web:stable', ...WAIT], nextOptions);
+    // The current client needs the route of a current node.
+    const hasRoute = (await next.call('GET', '/api/v1/images/web/stable/rollback')).status === 200;
+    await next.succeed(['images', 'rollback', 'web:stable', ...WAIT], hasRoute ? nextOptions : { client: old.firn });
     for (const host of hosts) {
       const { version, state } = await host.api('GET', '/images/web/stable');
       assert.deepEqual([version, state], [`${i + 1}.0`, 'complete']);

@@ -15,7 +15,7 @@ import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, hasReplica, stateOf } from '../lib/stored.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
-import { until, untilEqual } from '../lib/wait.mjs';
+import { letRun, until, untilEqual } from '../lib/wait.mjs';
 
 async function startCluster(t, settings) {
   const [founder, ...others] = (await Promise.all(Object.entries(settings).map(([name, args]) =>
@@ -188,6 +188,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
       return voters.length === 3 && !voters.includes(a.id);
     });
     await d.stop();
+    await letRun(b, 3); // Raft counts a silent voter for two seconds
     await departs(b, ['remove', '--drain', 'c'], b);
     await departs(b, ['remove', 'd'], b);
     await untilVoters([b], 1);
