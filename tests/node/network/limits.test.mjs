@@ -98,7 +98,8 @@ test('settings are where a node starts; what is set later wins', async (t) => {
   await node.api('PUT', '/schedules', { json: { items } });
   await node.killAndRestart();
 
-  const { now, ...rest } = await limits(node);
+  const { now, clock, ...rest } = await limits(node);
+  assert.match(clock, /^\w{3} \d\d:\d\d /);
   assert.deepEqual(now, { upload_bytes_per_s: 7, download_bytes_per_s: 8 });
   assert.deepEqual(rest, {
     upload_bytes_per_s: 5,

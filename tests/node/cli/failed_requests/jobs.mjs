@@ -223,7 +223,7 @@ export const JOBS = [
   job('images rollback web:stable --sign $key', [signedChannel, 'images promote web:2 stable --sign $key']),
   job('images rollback web:stable', [preload], { when: 'during a preload' }),
   job('images rollout web:stable --where site=a', [channel]),
-  job('images rollout web:stable --on birch', [channel]),
+  job('images rollout web:stable --on atlas', [channel]),
   job('images rollout web:stable --background', [channel, 'images rollout web:stable --where site=a']),
   job('images rollout web:stable --pause', [rollout]),
   job('images rollout web:stable --remove', [rollout]),
