@@ -64,7 +64,7 @@ async function cluster({ atlas, birch, cedar, hazel, ivy, laptop, job }) {
     await host.request('GET /cluster', { converges, measured: ['term', 'revision'], ignored: ['added_by', 'leader', 'role'], unordered: ['voters'] });
     await host.run('firn nodes', { converges });
     await host.request('GET /nodes', { converges });
-    await host.run('firn status --all', { converges, measured: columns(3, 4) });
+    await host.run('firn status --all', { converges, measured: columns(2, 3, 4) }); // the stored bytes include the nodes' reports
   }
   await atlas.run('firn cluster codes', { unordered: ['out'], ignored: columns(0) });
   await atlas.run('firn cluster label ivy room=7');
@@ -80,8 +80,8 @@ async function peers({ laptop, ivy }) {
   await laptop.run('firn peers', { converges, measured: columns(4, 5, 6, 7, 8) });
   await laptop.request('GET /peers/$birch', { converges, measured: ['score', 'reputation', 'deeds.*', 'reconnects', 'quality.*', 'quality.*.*'],
     ignored: ['samples', 'data_path', 'why', 'direction', 'discovered_by', 'source', 'last_ok', 'last_error'] });
-  await laptop.request('GET /topology', { converges, measured: ['used'] });
-  await laptop.run('firn topology', { converges, measured: columns(3, 4, 5, 6) });
+  await laptop.request('GET /topology', { converges, measured: ['used', 'bytes'] });
+  await laptop.run('firn topology', { converges, measured: columns(3, 4, 5, 6, 7) });
   await laptop.run('firn ping -c 1 --timeout 40 hazel', { measured: ['out.3.0'] });
   await ivy.request('POST /peers/$atlas/ping', { json: { count: 2, timeout_s: 40 } });
   await ivy.run('firn ping -c 1 --timeout 40 hazel', { measured: ['out.3.0'] });
