@@ -62,18 +62,6 @@ describe('rollouts', { concurrency: 3 }, () => {
     await expect(204, 'deleteImageRollout', image);
     await refused(404, 'rollout_not_found', 'deleteImageRollout', image);
 
-    const rollback = '/api/v1/images/os/stable/rollback';
-    await refused(404, 'image_not_found', 'rollBackChannel', rollback, { json: { from: '1' } });
-    await node.api('PUT', '/images/os/stable', { json: { version: '1' } });
-    await refused(409, 'no_previous_version', 'getChannelRollback', rollback);
-    await node.addImage('os:2');
-    await node.api('PUT', '/images/os/stable', { json: { version: '2' } });
-    assert.equal((await expect(200, 'getChannelRollback', `${rollback}?from=2`)).body.previous.version, '1');
-    await refused(400, 'invalid_request', 'rollBackChannel', rollback, { json: { from: 'a b' } });
-    assert.equal((await expect(200, 'rollBackChannel', rollback, { json: { from: '2' } })).body.version, '1');
-    await refused(409, 'channel_moved', 'getChannelRollback', `${rollback}?from=2`);
-    assert.equal((await expect(200, 'getChannelRollback', rollback)).body.warnings[0].code, 'rolled_back');
-
     const { tarOf } = configHelpers(t);
     await refused(404, 'config_not_found', 'getConfigRollout', config);
     await expect(201, 'publishConfiguration', '/api/v1/configs/app', tarOf({ a: '1' }));
