@@ -10232,8 +10232,8 @@ components:
               code: {type: string, enum: [rolled_back], description: "`rolled_back`: the latest move was a rollback from the target."}
               text: {type: string}
     PreviousTarget:
-      type: object
-      description: The version that a channel had before its current one.
+      type: [object, "null"]
+      description: The target of a rollback. In a history, it is null if there is none, or if a later move has no record.
       required: [version, hash]
       properties:
         version: {$ref: "#/components/schemas/ImageWord"}
@@ -10247,9 +10247,7 @@ components:
       properties:
         channel: {$ref: "#/components/schemas/ImageWord"}
         version: {type: [string, "null"], description: "The stored version, even if this node refuses the move. Null if the channel was deleted."}
-        previous:
-          description: The target of a rollback. Null if there is none, or if a later move has no record.
-          oneOf: [{$ref: "#/components/schemas/PreviousTarget"}, {type: "null"}]
+        previous: {$ref: "#/components/schemas/PreviousTarget"}
         moves:
           type: array
           description: The newest first.

@@ -41,6 +41,8 @@ const CHANGED = [
   'GET /api/v1/resolve: answer 200.newest is gone',
   // The default stays a week wherever the share of a document expired in 0.9.0.
   'POST /api/v1/docs/{doc}/share: body.expires_s is undefined when left out, not 604800',
+  // A new cluster still gets that name. With `if_needed`, an omitted name accepts any cluster.
+  'POST /api/v1/cluster: body.name is undefined when left out, not "firn"',
   // With a date, `curl -z` keeps an old value after a newer one has arrived late.
   ...[200, 206].map((status) => `GET /api/v1/docs/{doc}/entries/{key}: the header Last-Modified of ${status} is gone`),
 ];

@@ -141,8 +141,8 @@ declare namespace Rest {
   type HistorySeries = (number | null)[];
   type SignatureText = string;
   type ChannelRollback = { "from": ImageWord; "previous": PreviousTarget; "warnings": ({ "code": "rolled_back"; "text": string })[] };
-  type PreviousTarget = { "version": ImageWord; "hash": string | null; "signatures"?: Signatures; "counter"?: number; "expires"?: string | null };
-  type ChannelHistory = { "channel": ImageWord; "version": string | null; "previous": PreviousTarget | null; "moves": ({ "recorded": boolean; "from": string | null; "to": string | null; "hash"?: string | null; "time"?: string | null; "by"?: string | null; "name"?: string | null; "node"?: NodeId; "node_name"?: string | null })[] };
+  type PreviousTarget = { "version": ImageWord; "hash": string | null; "signatures"?: Signatures; "counter"?: number; "expires"?: string | null } | null;
+  type ChannelHistory = { "channel": ImageWord; "version": string | null; "previous": PreviousTarget; "moves": ({ "recorded": boolean; "from": string | null; "to": string | null; "hash"?: string | null; "time"?: string | null; "by"?: string | null; "name"?: string | null; "node"?: NodeId; "node_name"?: string | null })[] };
   type Signatures = ({ "key_id": string | null; "publisher": string | null; "trusted": boolean; "signature"?: SignatureText })[];
   type Refusal = { "kind": "image" | "channel" | "config"; "name": string; "version"?: string; "channel"?: string; "reason": string; "claimed_writer"?: string; "since": Time };
   type ImageDeletion = { "name": ImageWord; "version": string | null; "hash": string | null; "channels": ({ "channel": ImageWord; "version": string | null; "signed": boolean; "rollout"?: boolean })[]; "undo": (string)[]; "stale": boolean };

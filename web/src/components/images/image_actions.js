@@ -164,7 +164,7 @@ export async function promote(im, versions) {
 
 /** @param {{ im: Rest.Image, channel: string, needsKey: boolean, rollback: Rest.ChannelRollback | null, choices: string[] }} props */
 function RollBackForm({ im, channel, needsKey, rollback, choices }) {
-  const previous = rollback?.previous.version;
+  const previous = rollback?.previous?.version;
   const [version, setVersion] = useState(choices[0]);
   return html`<p>The channel points to ${im.version}. ${vmsStay}</p>
     <${Field} label="Version" name="version" options=${choices.map((it) => [it, it === previous ? `${it} (previous)` : it])}
@@ -196,7 +196,7 @@ export async function rollBack(name, channel) {
   const own = history.find((it) => it.channel === channel);
   const rollback = own?.previous
     ? await find(call('GET', routes.channelRollback(name, channel, { from: im.version })), 'no_previous_version', 'image_not_found') : null;
-  const previous = rollback?.previous.version;
+  const previous = rollback?.previous?.version;
   const choices = rollbackChoices(im.version, versions, previous, own);
   if (!choices.length) throw new Error('No earlier version exists.');
   const needsKey = isSignedImage(versions) || await readIsProtected('image', name);
