@@ -19,6 +19,7 @@ TEST(rate, is_read_as_people_write_it)
         {"7B/s", 7},
         {".5kB", 500},
         {"10 MB", 10000000},
+        {"10Mbit/s", 1250000},
     };
 
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
@@ -32,9 +33,9 @@ TEST(rate, is_read_as_people_write_it)
 TEST(rate, nothing_else_is_taken)
 {
     static const char *const bad[] = {
-        "",         "/s",   "MB/s",         "-1",     "+1",  "10Mb",
-        "10mb",     "0x10", "inf",          "nan",    "1e5", "1.2.3",
-        "10Mbit/s", "10/h", "9999999999GB", "none/s", " 1",
+        "",       "/s",   "MB/s",         "-1",     "+1",  "10Mb",
+        "10mb",   "0x10", "inf",          "nan",    "1e5", "1.2.3",
+        "1bit/s", "10/h", "9999999999GB", "none/s", " 1",
     };
 
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
