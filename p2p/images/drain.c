@@ -41,10 +41,24 @@ static bool is_reported_holder(const struct image *im,
     return false;
 }
 
-/* A node that refuses the version will never fetch it. */
+static bool keeps_other_content(const struct survey *s, const struct image *im,
+                                const struct node_id *node)
+{
+    const struct image *other;
+
+    for (size_t it = 0;
+         (other = catalogue_next_content(s->catalogue, im->name, im->version,
+                                         &it)) != NULL;)
+        if (!hash_equal(&other->hash, &im->hash) &&
+            catalogue_copy(s->catalogue, other, node) != NULL)
+            return true;
+    return false;
+}
+
+/* A node will never fetch the content if it refuses the version, or keeps another content of it. */
 static void note_fetchers(const struct survey *s, struct drain_item *item)
 {
-    bool is_refused = true;
+    bool is_refused = true, has_fetcher = false;
 
     for (size_t i = 0; i < s->roster.len; i++) {
         const struct progress_report *r;
@@ -54,10 +68,14 @@ static void note_fetchers(const struct survey *s, struct drain_item *item)
         r = progress_find(s->catalogue, &s->roster.nodes[i].id,
                           &item->image->hash);
         is_refused &= r != NULL && r->state == PROGRESS_REFUSED;
+        has_fetcher |=
+            (r == NULL || r->state != PROGRESS_REFUSED) &&
+            !keeps_other_content(s, item->image, &s->roster.nodes[i].id);
         item->copied += r != NULL ? r->done : 0;
     }
     item->is_refused = is_refused;
-    if (is_refused)
+    item->has_conflict = !has_fetcher && !is_refused;
+    if (!has_fetcher)
         item->state = DRAIN_NO_NODE;
 }
 

@@ -29,6 +29,8 @@ struct drain_item {
     uint64_t copied; /* bytes that the fetching nodes report */
     bool
         is_refused; /* DRAIN_NO_NODE: the chosen nodes do not trust the version */
+    /* DRAIN_NO_NODE: the chosen nodes keep another content of the version. */
+    bool has_conflict;
     /* The version was removed, and the node of an overlay lacks it. The holders of such a base are
      * unknown, so it may depend on any node. */
     bool is_removed_base;

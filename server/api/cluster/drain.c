@@ -57,6 +57,9 @@ static json_t *json_reason(const struct drain_item *item)
                             item->state == DRAIN_COPYING   ? "is fetching it"
                             : item->state == DRAIN_OFFLINE ? "is offline"
                                                            : "cannot fetch it");
+    if (item->has_conflict)
+        return json_string("the version has conflicting contents, and the "
+                           "other nodes keep another one; delete one of them");
     if (item->is_refused)
         return json_string(loss_state_reason(LOSS_REFUSED));
     switch (item->state) {

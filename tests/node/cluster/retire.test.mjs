@@ -150,6 +150,17 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal((await a.getBytes(hash)).length, 1 << 20);
   });
 
+  test('a drain is blocked if the other member keeps another content of a version', async (t) => {
+    const [a, b] = await startCluster(t, { a: [], b: [] });
+    await b.api('POST', '/p2p/stop');
+    for (const node of [b, a]) await node.api('PUT', '/images/twice/1', { body: `the content of ${node.id}` });
+    await b.api('POST', '/p2p/start');
+    await until('the conflict is known', async () => (await a.api('GET', '/images/twice/1')).conflict);
+    const { status, body } = await a.call('PUT', `/api/v1/cluster/members/${a.id}/drain?wait=30`);
+    assert.deepEqual([status, body.loss.state], [409, 'blocked']);
+    assert.match(body.loss.items[0].reason, /conflicting contents/);
+  });
+
   test('a departure that costs the majority needs consent', async (t) => {
     const [a, b] = await startCluster(t, { a: [], b: [] });
     const [consumer] = await startNodes(t, ['c'], { discovery: ['exchange'] });
