@@ -158,14 +158,14 @@ test('the page', { skip: missing }, async (t) => {
     await row.getByRole('button', { name: /^More/ }).click();
     await page.getByRole('menuitem', { name: 'Delete…' }).click();
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
-    const notice = page.locator('.notice.error');
+    const notice = page.locator('dialog[open] .form-error');
     await notice.waitFor();
     assert.match(await notice.innerText(),
-      /^Deleting failed\. The file is being written\.\s+Wait for its transfer[^.]*\.\s+Details\s*$/);
+      /^The file is being written\.\s+Wait for its transfer[^.]*\.\s+Details\s*$/);
     await notice.getByText('Details').click();
     assert.match(await notice.innerText(), /busy <img.*\(blob_busy, request abcdef-1\)/);
     assert.doesNotMatch(await notice.textContent(), /api\/v1/);
-    await notice.getByRole('button', { name: 'Dismiss' }).click();
+    await page.getByRole('button', { name: 'Cancel' }).click();
     await notice.waitFor({ state: 'detached' });
   });
 
