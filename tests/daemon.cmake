@@ -173,10 +173,8 @@ foreach(name ${names})
   if(FIRN_SANITIZE STREQUAL thread AND quarters LESS 4)
     math(EXPR quarters "2 * ${quarters}")
   endif()
-  set(timeout 600)
   if(name IN_LIST longest)
     set(cost 60)
-    set(timeout 1200)
   endif()
 
   set(fixtures node_packages)
@@ -228,7 +226,7 @@ foreach(name ${names})
     NEEDS ${needs} LABELS ${labels} ${place}
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node
       ENVIRONMENT "${environment};${options}" FIXTURES_REQUIRED "${fixtures}"
-      PROCESSORS ${quarters} COST ${cost} TIMEOUT ${timeout})
+      PROCESSORS ${quarters} COST ${cost} TIMEOUT 600)
 endforeach()
 
 # It reads the record of the client's runs in all other tests.
