@@ -1,4 +1,4 @@
-/* What a drain and a removal share in their responses.
+/* The parts of a response that a drain and a removal share.
  *
  * Thread: an HTTP thread, unless a function is marked [loop]. */
 #pragma once

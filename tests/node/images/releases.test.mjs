@@ -283,6 +283,10 @@ describe('rollouts', { concurrency: 3 }, () => {
     await until('one host has it', async () => (await status('ci')).counts.done === 1);
     const { err } = await images('promote', 'ci:1', 'stable', '--wait', '--tolerate', '2', '--timeout', '1s', '-q');
     assert.match(err, /lame: .*\n.*tiny: it has no space/);
+    const tolerant = await status('ci', '?tolerate=2');
+    assert.deepEqual([tolerant.phase, tolerant.percent, tolerant.bytes_total, ...tolerant.targets.map(({ phase }) => phase)],
+      ['completed', 100, 4 * MIB, 'done', 'skipped', 'skipped']);
+    assert.notEqual((await status('ci')).phase, 'completed');
     await slow.succeed(['limits', '--download', 'none']);
     await until('the slow host has caught up', () => has(slow, image));
     await images('rollout', 'ci:stable', '--wait', '--tolerate', '1');
